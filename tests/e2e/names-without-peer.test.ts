@@ -66,8 +66,13 @@ describe('names in a pod whose peer is killed', function () {
     const pod = podOf(zone.machineOf('peer-1').image('node:1'), files.path);
     await doing(['apply', '-f', '-'], JSON.stringify(pod));
     await untilPods(zone.at('peer-1'), (all) => all.length === 1 && all.every(isReady));
-    // A peer uses the LAN once it has seen that packets pass there.
-    await eventually(others, (text) => text.includes('elements'));
+    // A peer uses the LAN once it has seen that packets pass there. Answers need it as well as questions.
+    for (const name of zone.names) {
+      await eventually(
+        () => others(name),
+        (text) => text.includes('elements'),
+      );
+    }
   });
   after(async () => {
     await zone?.end();
@@ -93,10 +98,10 @@ describe('names in a pod whose peer is killed', function () {
     );
     return heard().slice(before);
   };
-  /** Machines that the kernel of the first one leads questions to when nobody listens there. */
-  const others = async (): Promise<string> => {
+  /** Machines that the kernel of one leads questions to when nobody listens there. */
+  const others = async (name: string): Promise<string> => {
     const words = ['nft', 'list', 'map', 'ip', 'skein', 'other-names'];
-    const [program = '', ...more] = [...zone.machineOf('peer-1').inside, ...words];
+    const [program = '', ...more] = [...zone.machineOf(name).inside, ...words];
     return (await run(program, more)).stdout;
   };
 

@@ -11,6 +11,12 @@ import type { Family, PacketChange, PacketPart } from '../packets/packet-rules.t
 /** Questions are spread over so many places; with fewer machines, each has several. */
 const PLACES = 8;
 
+/**
+ * Only the first packet of a flow is led anywhere, and a question from a port that has asked lately belongs to the old flow.
+ * So questions that find no socket have their flows in a zone of their own, and those of both kinds never meet.
+ */
+const UNHEARD_ZONE = 53;
+
 const ADDRESS_SET = 'name-address';
 const OTHERS_MAP = 'other-names';
 
@@ -20,13 +26,15 @@ export const namePackets: PacketPart = {
     [`map ${OTHERS_MAP}`]: `typeof numgen random mod ${PLACES} : ${family} daddr;`,
   }),
   chains: (family) => ({
+    // A socket for all addresses belongs to another program.
+    'unheard-names': ['socket wildcard 0 return', `ct original zone set ${UNHEARD_ZONE}`],
     names: [
-      // A socket for all addresses belongs to another program.
       'socket wildcard 0 accept',
       `dnat ${family} to numgen random mod ${PLACES} map @${OTHERS_MAP}`,
     ],
   }),
   hooks: (family) => ({
+    untracked: [`${family} daddr @${ADDRESS_SET} udp dport 53 jump unheard-names`],
     arrive: [`${family} daddr @${ADDRESS_SET} meta l4proto { tcp, udp } th dport 53 goto names`],
   }),
 };

@@ -7,8 +7,11 @@ export type Family = 'ip' | 'ip6';
 /** By what the kernel chooses among endpoints: `clients` where its program knows no numbers in the keys of maps. */
 export type Choosing = 'numbers' | 'clients';
 
-/** arrive, start, leave: NAT at prerouting, output, postrouting; pass, machine, answer: filters at forward, input, output. */
-export type Hook = 'arrive' | 'start' | 'leave' | 'pass' | 'machine' | 'answer';
+/**
+ * untracked: prerouting, before a packet has its flow; arrive, start, leave: NAT at prerouting, output, postrouting;
+ * pass, machine, answer: filters at forward, input, output.
+ */
+export type Hook = 'untracked' | 'arrive' | 'start' | 'leave' | 'pass' | 'machine' | 'answer';
 
 /**
  * The fixed share that one part of routing has in the table: loaded with it, never changed. In the order of the list

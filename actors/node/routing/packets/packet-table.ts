@@ -22,6 +22,7 @@ const CLOSED = ['drop'];
  * Service's packets.
  */
 const hookPlaces: Readonly<Record<Hook, string>> = {
+  untracked: 'type filter hook prerouting priority -300;',
   arrive: 'type nat hook prerouting priority -110;',
   start: 'type nat hook output priority -110;',
   leave: 'type nat hook postrouting priority 90;',

@@ -26,6 +26,7 @@ import { createOwnTime } from '../../../../own-time.ts';
 const run = promisify(execFile);
 const PROGRAM = fileURLToPath(new URL('name-process.js', import.meta.url));
 const ADDRESS = '10.96.0.10';
+const KEPT_PORT = 5300;
 const clock = createOwnTime();
 const log = createRingLogger(clock, 100);
 
@@ -87,7 +88,7 @@ describe('a pod whose peer is down', () => {
     for (const words of machines.flatMap(({ toDelete }) => toDelete)) await run('ip', words);
   });
 
-  it('is answered by another one, over UDP and TCP, and by its own as soon as that is back', async () => {
+  it('is answered by another one, from any port, over UDP and TCP, and by its own as soon as that is back', async () => {
     const [here, there] = machines.map(({ inside: words }) => words) as [string[], string[]];
     // The pod is a namespace of its own behind the first machine.
     const pod = `${here[1]!.split('/').at(-1)}-pod`;
@@ -122,27 +123,37 @@ describe('a pod whose peer is down', () => {
     assert.ok(settled.ok, settled.ok ? '' : settled.error.message);
 
     // One attempt: a question that is lost is a failure.
-    const ask = (way: string): Promise<string> =>
+    const ask = (...way: readonly string[]): Promise<string> =>
       inside(
         within,
         'dig',
         `@${ADDRESS}`,
         '+short',
         '+tries=1',
-        way,
+        '+timeout=60',
+        ...way,
         'web.default.svc.cluster.local',
       ).catch((error: { readonly stdout: string }) => error.stdout);
-    const asked = async (): Promise<readonly string[]> => [await ask('+notcp'), await ask('+tcp')];
-    const [right, both] = ['10.96.7.7\n', ['10.96.7.7\n', '10.96.7.7\n']];
+    const asked = async (): Promise<readonly string[]> => [
+      await ask('+notcp'),
+      await ask('+tcp'),
+      // As resolvers do that keep their socket, and all others by chance.
+      await ask('+notcp', '-b', `10.244.1.2#${KEPT_PORT}`),
+    ];
+    const right = '10.96.7.7\n';
+    const all = [right, right, right];
 
-    const other = await serve(there, '10.244.2.0');
-    assert.deepEqual(await asked(), both);
     const own = await serve(here, ADDRESS);
-    await end(other);
-    assert.deepEqual(await asked(), both);
-    await serve(there, '10.244.2.0');
+    assert.deepEqual(await asked(), all);
+    const other = await serve(there, '10.244.2.0');
     await end(own);
-    assert.deepEqual(await asked(), both);
+    assert.deepEqual(await asked(), all);
+    const back = await serve(here, ADDRESS);
+    await end(other);
+    assert.deepEqual(await asked(), all);
+    await serve(there, '10.244.2.0');
+    await end(back);
+    assert.deepEqual(await asked(), all);
 
     ways.show(new Map(), new Set());
     await rules.settled();
