@@ -1,10 +1,12 @@
 // Signs the API's serving and client certificates: an adapter over @peculiar/x509.
 
 import { sign as signBytes, verify as verifyBytes, webcrypto, X509Certificate } from 'node:crypto';
+import type { KeyObject } from 'node:crypto';
 import { isIP } from 'node:net';
 
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
+import { createBoundedCache } from '../../kinds/values/bounded-cache.ts';
 import type { PublicPoint } from '../../objects/account-claims.ts';
 import { CLUSTER_DOMAIN } from '../../objects/cluster-addresses.ts';
 
@@ -162,13 +164,18 @@ export const apiKeyOf = (certificate: string): Uint8Array =>
 export const signEs256 = (authority: KeyedCertificate, bytes: Uint8Array): Uint8Array =>
   signBytes('sha256', bytes, { key: authority.key, dsaEncoding: 'ieee-p1363' });
 
+/** Of authorities, which are few. To read a certificate takes longer than to verify a pod's token with its key. */
+const KEYS_LIMIT = 8;
+const authorityKeys = createBoundedCache<KeyObject>(KEYS_LIMIT);
+
 /** Verifies an ES256 signature with the authority's certificate (PEM). */
 export const verifyEs256 = (
   certificate: string,
   bytes: Uint8Array,
   signature: Uint8Array,
 ): boolean => {
-  const key = new X509Certificate(certificate).publicKey;
+  const key = authorityKeys.get(certificate) ?? new X509Certificate(certificate).publicKey;
+  authorityKeys.set(certificate, key);
   return verifyBytes('sha256', bytes, { key, dsaEncoding: 'ieee-p1363' }, signature);
 };
 
