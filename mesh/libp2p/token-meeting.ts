@@ -2,7 +2,7 @@
 
 import './promise-with-resolvers.ts';
 import { randomBytes } from 'node:crypto';
-import type { Libp2p } from '@libp2p/interface';
+import type { Connection, Libp2p } from '@libp2p/interface';
 import { asSkeinError, failed, ok, SkeinError } from '../../runtime/index.ts';
 import type { ErrorCode, Result } from '../../runtime/index.ts';
 import { sameSecret, sha256, verifyEd25519 } from '../belonging/ed25519-signer.ts';
@@ -44,19 +44,20 @@ export interface Meeting {
 
 /**
  * Errors: invalid (address), unavailable (nothing answers), unauthorized (another cluster), and those that `act`
- * throws.
+ * throws. If the other side broke off, as it does with those that take too long, the details have `isBrokenOff`.
  */
 export async function meetByToken<T>(
   options: MeetingOptions,
   act: (meeting: Meeting) => Promise<T>,
 ): Promise<Result<T>> {
   let node: Libp2p | undefined;
+  let connection: Connection | undefined;
   const signal = AbortSignal.timeout(JOIN_DEADLINE_MS);
   try {
     const where = parseHostPort(options.address);
     const address = formatHostPort(where);
     node = await createDialOnlyNode(libp2pKey(options.identity.signing));
-    const connection = await dialMember(node, await toMultiaddr(where), address, signal);
+    connection = await dialMember(node, await toMultiaddr(where), address, signal);
     const opened = await connection.newStream(JOIN_PROTOCOL, { signal });
     const stream = createFramedStream(opened, options.limitBytes);
     signal.addEventListener('abort', () => stream.abort(new Error('the join took too long')));
@@ -64,7 +65,11 @@ export async function meetByToken<T>(
     const met = await greet(stream, peer, options);
     return ok(await act({ ...met, stream, acceptor: { peer, addresses: [address] } }));
   } catch (error) {
-    return failed(asSkeinError(error));
+    const isOfWire = !(error instanceof SkeinError) || error.code === 'stopped';
+    const { message } = asSkeinError(error);
+    if (connection === undefined || !isOfWire) return failed(asSkeinError(error));
+    const sentence = `the peer at ${options.address} broke off (${message}): if it is busy, try again`;
+    return failed(new SkeinError('unavailable', sentence, { isBrokenOff: true }, error));
   } finally {
     await node?.stop();
   }

@@ -22,6 +22,7 @@ import { createRequest } from '../../zone/admission/x509-authority.ts';
 import { hostLabel } from './host-machine.ts';
 import type { HostOptions } from './host-options.ts';
 import { assertRestored, restoreZone } from './host-restoration.ts';
+import { triedWhileBusy } from './join-tries.ts';
 
 /** The zone of a new cluster, if none is given. */
 const firstZone = 'default';
@@ -193,18 +194,20 @@ async function joinBy(
   const name = wish.name ?? before?.name ?? hostLabel();
   const isWitness = wish.isWitness || before?.isWitness === true;
   const { request, key } = await createRequest(name);
-  const joined = await joinCluster({
-    address,
-    token: parsed.value,
-    identity: wish.identity,
-    name,
-    zone: wish.zone ?? before?.zone ?? '',
-    addresses: wish.addresses,
-    servingRequest: request,
-    level: NEWEST_LEVEL,
-    ...(before !== undefined && { cluster: before.cluster }),
-    wallMs: wish.clock.wallMs(),
-  });
+  const ask = (): ReturnType<typeof joinCluster> =>
+    joinCluster({
+      address,
+      token: parsed.value,
+      identity: wish.identity,
+      name,
+      zone: wish.zone ?? before?.zone ?? '',
+      addresses: wish.addresses,
+      servingRequest: request,
+      level: NEWEST_LEVEL,
+      ...(before !== undefined && { cluster: before.cluster }),
+      wallMs: wish.clock.wallMs(),
+    });
+  const joined = await triedWhileBusy(ask, wish);
   if (!joined.ok) return joined;
   const { grant, authority, acceptor } = joined.value;
   const others = grant.peers.filter(({ peer }) => peer !== acceptor.peer);

@@ -1,0 +1,44 @@
+// A machine that joins while many others do.
+
+import { deepEqual, equal } from 'node:assert/strict';
+import { triedWhileBusy } from '../../../actors/peer/host/join-tries.ts';
+import {
+  createRingLogger,
+  createSeededRandom,
+  createSimulation,
+  failed,
+  ok,
+  SkeinError,
+} from '../../../runtime/index.ts';
+import type { Result } from '../../../runtime/index.ts';
+
+const FULL = failed(new SkeinError('overloaded', '16 peers are joining here'));
+const BROKEN = failed(new SkeinError('unavailable', 'broke off', { isBrokenOff: true }));
+
+/** The member gives these answers, and the last one from then on. */
+async function joinWith(...answers: readonly Result<string>[]) {
+  const simulation = createSimulation(1);
+  const { clock } = simulation.peer('a');
+  const ports = { clock, random: createSeededRandom(1), log: createRingLogger(clock, 10) };
+  let tries = 0;
+  const ask = (): Promise<Result<string>> => Promise.resolve(answers[tries++] ?? answers.at(-1)!);
+  const joining = triedWhileBusy(ask, ports);
+  await simulation.run({ untilMs: 60_000 });
+  return { joined: await joining, tries };
+}
+
+describe('a machine that joins', () => {
+  it('asks again while the member has no place for it, or breaks off', async () => {
+    deepEqual(await joinWith(FULL, BROKEN, ok('member')), { joined: ok('member'), tries: 3 });
+  });
+
+  it('says at once that nobody is there, or that it is refused', async () => {
+    for (const code of ['unavailable', 'unauthorized', 'conflict'] as const) {
+      equal((await joinWith(failed(new SkeinError(code, 'no')))).tries, 1, code);
+    }
+  });
+
+  it('gives up in the end, with the last reason', async () => {
+    deepEqual(await joinWith(BROKEN, FULL), { joined: FULL, tries: 8 });
+  });
+});
