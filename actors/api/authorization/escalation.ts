@@ -16,6 +16,7 @@ import type { Named } from '../status.ts';
 import { forbidden, notFound } from '../status.ts';
 import type { Authorization } from './authorizer.ts';
 import { isMaster } from './authorizer.ts';
+import { isMonitor, refuseMonitor } from './monitor-rights.ts';
 import { ruleText, uncovered } from './rule-covering.ts';
 
 /** A role that aggregates others may get any rule, so its writer needs all of them. */
@@ -32,7 +33,7 @@ const RBAC_KINDS = {
 /** The most missing rules that one refusal names. */
 const TOLD_RULES = 100;
 
-/** The user who writes a role or binding, and the namespace. */
+/** The user who writes a role, binding or monitor, and the namespace. */
 export interface Granting {
   readonly user: User;
   readonly names: Named;
@@ -66,8 +67,13 @@ export function escalationOf(
   next: KubernetesObject,
   old: KubernetesObject | undefined,
 ): Escalation | undefined {
-  if (isMaster(granting.user)) return undefined;
-  switch (granting.names.kind) {
+  const { user, names, authorization } = granting;
+  if (isMaster(user)) return undefined;
+  if (isMonitor(`${names.plural}.${names.group}`)) {
+    const why = refuseMonitor(authorization.authorize, user, next, old);
+    return why === undefined ? undefined : { type: 'not-held', why };
+  }
+  switch (names.kind) {
     case 'Role':
     case 'ClusterRole':
       return ofRole(granting, next as ClusterRole, old as ClusterRole | undefined);

@@ -19,6 +19,7 @@ import { SKEIN_GROUP } from '../../kinds/skein/placement.ts';
 import { SKEIN_VERSION } from '../extra-resources.ts';
 import type { Authorization } from './authorizer.ts';
 import { escalationOf } from './escalation.ts';
+import { isMonitor, refuseMonitor } from './monitor-rights.ts';
 import { deedText } from './refusal.ts';
 import { refuseForSigner } from './signer-rights.ts';
 
@@ -51,6 +52,10 @@ export function createUserJudge(authorization: Authorization, kinds: () => Serve
     if (!isOf(deed, object, kinds())) {
       const what = deed.subresource === '' ? deed.resource : `${deed.resource}/${deed.subresource}`;
       return `to ${deed.verb} ${what} is not to ${type} ${formatObjectKey(key)}, or not so`;
+    }
+    if (type !== 'delete' && isMonitor(key.kind)) {
+      const refusal = refuseMonitor(authorization.authorize, user, after()!, before());
+      if (refusal !== undefined) return refusal;
     }
     // A right to apply does not include the right to create.
     if (type === 'create' && deed.verb !== 'create') {

@@ -9,6 +9,7 @@ import {
   selectorOf,
   selectorOfLabels,
 } from '../../../kinds/values/label-selectors.ts';
+import { POD_MONITOR, reachOf, SERVICE_MONITOR } from '../../../objects/monitor-reach.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 
 /** One port of a pod that is scraped. */
@@ -38,17 +39,10 @@ interface Monitor extends KubernetesObject {
   readonly spec?: {
     readonly jobLabel?: string;
     readonly selector?: LabelSelector;
-    readonly namespaceSelector?: {
-      readonly any?: boolean;
-      readonly matchNames?: readonly string[];
-    };
     readonly podMetricsEndpoints?: readonly Endpoint[];
     readonly endpoints?: readonly Endpoint[];
   };
 }
-
-const POD_MONITOR: CustomKind = 'podmonitors.monitoring.coreos.com';
-const SERVICE_MONITOR: CustomKind = 'servicemonitors.monitoring.coreos.com';
 
 export function monitorsIn(view: Pick<ObjectView, 'kinds' | 'list'>): Monitors {
   const listed = (kind: CustomKind): readonly Monitor[] =>
@@ -56,10 +50,9 @@ export function monitorsIn(view: Pick<ObjectView, 'kinds' | 'list'>): Monitors {
   return { ofPods: listed(POD_MONITOR), ofServices: listed(SERVICE_MONITOR) };
 }
 
-function coversNamespace({ metadata, spec }: Monitor, namespace: string): boolean {
-  const { any, matchNames } = spec?.namespaceSelector ?? {};
-  if (any === true) return true;
-  return (matchNames ?? [metadata?.namespace ?? '']).includes(namespace);
+function coversNamespace(monitor: Monitor, namespace: string): boolean {
+  const reach = reachOf(monitor);
+  return reach === 'all' || reach.includes(namespace);
 }
 
 /** By number, or by the name that a container gives it. */

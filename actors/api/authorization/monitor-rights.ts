@@ -1,0 +1,32 @@
+// A monitor has peers send requests to pods, past NetworkPolicies. Decides who may point one at other namespaces.
+
+import type { KubernetesObject } from '../../kinds/kinds.ts';
+import { sameValue } from '../../kinds/rules/field-rules.ts';
+import { POD_MONITOR, reachOf, SERVICE_MONITOR } from '../../objects/monitor-reach.ts';
+import type { User } from '../request/api-request.ts';
+import type { Authorizer } from './attributes.ts';
+
+export const isMonitor = (kind: string): boolean =>
+  kind === POD_MONITOR || kind === SERVICE_MONITOR;
+
+const specOf = (monitor: KubernetesObject): unknown => (monitor as { spec?: unknown }).spec;
+
+/**
+ * Why this user may not write `next` over `old`; undefined when it is allowed. A right in the named namespaces would not
+ * do: the monitor stays when one of them is deleted, and somebody else gets its name.
+ */
+export function refuseMonitor(
+  authorize: Authorizer,
+  user: User,
+  next: KubernetesObject,
+  old: KubernetesObject | undefined,
+): string | undefined {
+  if (old !== undefined && sameValue(specOf(next), specOf(old))) return undefined;
+  const reach = reachOf(next);
+  const other = reach === 'all' ? reach : reach.find((name) => name !== next.metadata?.namespace);
+  if (other === undefined) return undefined;
+  const pods = { group: '', resource: 'pods', subresource: '', namespace: '', name: '' };
+  if (authorize(user, { type: 'resource', verb: 'list', ...pods }).allowed) return undefined;
+  const chosen = reach === 'all' ? 'all namespaces' : `namespace ${JSON.stringify(other)}`;
+  return `spec.namespaceSelector chooses ${chosen}, which takes the right to list pods in the whole cluster, and user ${JSON.stringify(user.name)} lacks it: put the monitor into the namespace of its pods, or ask an administrator`;
+}
