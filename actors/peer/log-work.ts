@@ -61,7 +61,9 @@ export function spawnArchive(
   if (sending !== undefined && copies !== undefined) {
     const { held, keptMs } = copies;
     system.spawn(copiesProtocol.path, copiesActor, { mesh, held }, supervision);
-    system.spawn('log-copier', copierActor, { ...sending, mesh, system, keptMs }, supervision);
+    const hasPods = (): boolean => objects.view.podsOnNode(node).length > 0;
+    const copying = { ...sending, mesh, system, keptMs, hasPods };
+    system.spawn('log-copier', copierActor, copying, supervision);
   }
   if (sending !== undefined && target !== undefined) {
     system.spawn('log-exporter', exporterActor, { ...sending, target }, supervision);

@@ -18,6 +18,8 @@ import type { OwnLogs } from './own-logs.ts';
 
 /** With the time for sending, no more than five seconds are lost with a machine. */
 const LOOK_MS = 3_000;
+/** Without pods and their logs, neither the engine nor the disk is asked for so long. */
+const REST_MS = 60_000;
 /** Between parts of what was written before, so that a peer has time for other things. */
 const PAUSE_MS = 100;
 /** After a failure. */
@@ -38,12 +40,15 @@ export interface CopierOptions {
   readonly keptMs: number | undefined;
   readonly watch: LogArchive['watch'];
   readonly liveLogs: () => Promise<readonly LiveLog[]>;
+  readonly hasPods: () => boolean;
 }
 
 interface Looked {
   /** Undefined while there is nothing to copy. */
   readonly session: CopySession | undefined;
   readonly hasMore: boolean;
+  /** No container has a log here. */
+  readonly isEmpty: boolean;
 }
 
 type CopierMessage =
@@ -57,6 +62,9 @@ interface CopierState extends CopierOptions {
   readonly awaySinceMs: number | undefined;
   readonly session: CopySession | undefined;
   readonly failures: number;
+  readonly restsUntilMs: number;
+  /** A log has come into the archive since the last look began. */
+  readonly hasArrived: boolean;
   readonly stop: () => void;
 }
 
@@ -69,7 +77,7 @@ export const copierActor: Actor<CopierMessage, CopierState, CopierOptions> = {
     });
     ctx.after('look', LOOK_MS, { type: 'look' });
     const nobody = { holder: undefined, awaySinceMs: undefined, session: undefined };
-    return { ...options, ...nobody, failures: 0, stop };
+    return { ...options, ...nobody, failures: 0, restsUntilMs: 0, hasArrived: false, stop };
   },
   receive: (state, message, ctx) => {
     switch (message.type) {
@@ -79,7 +87,7 @@ export const copierActor: Actor<CopierMessage, CopierState, CopierOptions> = {
         return looked(state, message.outcome, ctx);
       case 'arrived':
         state.session?.arrived(message.name);
-        return state;
+        return { ...state, hasArrived: true };
     }
   },
   stopped: ({ stop }) => stop(),
@@ -87,13 +95,17 @@ export const copierActor: Actor<CopierMessage, CopierState, CopierOptions> = {
 
 function look(state: CopierState, ctx: Doing): CopierState {
   const { mesh, holder: before } = state;
+  const nowMs = ctx.clock.monotonicMs();
   if (before !== undefined && !canHold(mesh.member(before))) {
-    const nowMs = ctx.clock.monotonicMs();
     const { awaySinceMs = nowMs } = state;
     if (nowMs - awaySinceMs < AWAY_LIMIT_MS) {
       ctx.after('look', LOOK_MS, { type: 'look' });
-      return { ...state, awaySinceMs, session: undefined };
+      return { ...state, awaySinceMs, session: undefined, restsUntilMs: 0 };
     }
+  }
+  if (nowMs < state.restsUntilMs && !state.hasArrived && !state.hasPods()) {
+    ctx.after('look', LOOK_MS, { type: 'look' });
+    return state;
   }
   const holder = copyHolder(mesh.self, mesh.members(), before);
   const session = holder === before ? state.session : undefined;
@@ -104,7 +116,7 @@ function look(state: CopierState, ctx: Doing): CopierState {
       (outcome) => ({ type: 'looked', outcome }),
     );
   }
-  return { ...state, holder, awaySinceMs: undefined, session };
+  return { ...state, holder, awaySinceMs: undefined, session, restsUntilMs: 0, hasArrived: false };
 }
 
 async function copyTo(
@@ -115,22 +127,24 @@ async function copyTo(
 ): Promise<Looked> {
   const { own, liveLogs } = options;
   const files = own.files(await liveLogs());
+  const isEmpty = files.length === 0;
   let session = current;
   if (session === undefined) {
     const isSilent = files.every(({ bytes }) => bytes === 0);
     if (isSilent && (await own.archivedSince(0, 1)).length === 0) {
-      return { session, hasMore: false };
+      return { session, hasMore: false, isEmpty };
     }
     session = await openCopySession(linkTo(holder, options), own, clock, files);
   }
-  return { session, hasMore: await session.round(files) };
+  return { session, hasMore: await session.round(files), isEmpty };
 }
 
 function looked(state: CopierState, outcome: Result<Looked>, ctx: Doing): CopierState {
   if (outcome.ok) {
-    const { session, hasMore } = outcome.value;
+    const { session, hasMore, isEmpty } = outcome.value;
     ctx.after('look', hasMore ? PAUSE_MS : LOOK_MS, { type: 'look' });
-    return { ...state, session, failures: 0 };
+    const restsUntilMs = isEmpty && !hasMore ? ctx.clock.monotonicMs() + REST_MS : 0;
+    return { ...state, session, failures: 0, restsUntilMs };
   }
   const failures = state.failures + 1;
   if (failures === FAILURES_TOLD) {

@@ -52,7 +52,7 @@ function world(others: readonly string[]) {
     path: '',
   };
   const sent: string[] = [];
-  const state = { written: 0 };
+  const state = { written: 0, hasPods: true, looks: 0 };
   /** What each of the others has. */
   const there = new Map<string, number>();
   for (const peer of others) {
@@ -81,7 +81,7 @@ function world(others: readonly string[]) {
     system.spawn(`${copiesProtocol.path}-${peer}`, copiesActor, { mesh, held });
   }
   const own: OwnLogs = {
-    files: () => [{ ...file, bytes: state.written }],
+    files: () => (state.hasPods ? [{ ...file, bytes: state.written }] : []),
     archivedSince: async () => [],
     arrived: () => undefined,
     read: async (_, offset) => ({
@@ -114,7 +114,11 @@ function world(others: readonly string[]) {
     own,
     keptMs: undefined,
     watch: () => () => undefined,
-    liveLogs: async () => [],
+    liveLogs: async () => {
+      state.looks++;
+      return [];
+    },
+    hasPods: () => state.hasPods,
   });
   return {
     state,
@@ -165,5 +169,14 @@ describe('the copier of logs', () => {
     assert.equal(told.length, 1);
     status.set('b', 'alive');
     assert.deepEqual(await pass(15), ['begin b', '100 to b']);
+  });
+
+  it('leaves the engine alone while there are no pods, and copies at once what the first one writes', async () => {
+    const { state, pass } = world(['b']);
+    state.hasPods = false;
+    await pass(100);
+    assert.equal(state.looks, 2);
+    Object.assign(state, { hasPods: true, written: 7 });
+    assert.deepEqual(await pass(4), ['begin b', '7 to b']);
   });
 });
