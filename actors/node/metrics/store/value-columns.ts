@@ -106,6 +106,11 @@ export function createValueColumns(): ValueColumns {
     }
   };
 
+  /** Blocks begin as zeros, so most values cost no more than counting. */
+  const putZero = (column: number): void => {
+    if (bits[column]!++ % BLOCK_BITS === 0) addBlock(column, false);
+  };
+
   /** The bits of a difference without the zeros at both ends. */
   const putBits = (column: number, high: number, low: number): void => {
     const trailing = afters[column]!;
@@ -138,7 +143,7 @@ export function createValueColumns(): ValueColumns {
   const append = (column: number, value: number): void => {
     const last = lasts[column]!;
     const isFirst = bits[column] === 0;
-    if (!isFirst && Object.is(value, last)) return put(column, 0, 1);
+    if (!isFirst && Object.is(value, last)) return putZero(column);
     lasts[column] = value;
     if (!isFirst && putDigitsAgain(column, last, value)) return;
     one[0] = value;
@@ -175,17 +180,13 @@ export function createValueColumns(): ValueColumns {
       ways[column] = BY_DIGITS;
       befores[column] = scale;
       afters[column] = digits;
-      put(column, 7, 3);
-      put(column, scale, 3);
-      put(column, digits - 1, 5);
+      put(column, (7 << 8) | (scale << 5) | (digits - 1), 11);
       return put(column, difference, digits);
     }
     ways[column] = BY_BITS;
     befores[column] = leading;
     afters[column] = trailing;
-    put(column, 6, 3);
-    put(column, leading, 5);
-    put(column, width & 63, 6);
+    put(column, (6 << 11) | (leading << 6) | (width & 63), 14);
     return putBits(column, highest, lowest);
   };
 
