@@ -1,6 +1,7 @@
 // `skein alerts` and its kin, before the real resources and a receiver that the test is.
 
 import assert from 'node:assert/strict';
+import { uidOfNamespace } from '../../actors/objects/namespace-uid.ts';
 import { createObjects } from '../../actors/objects/store/object-store.ts';
 import { alertResources } from '../../actors/peer/resources/skein-alerts.ts';
 import { firingKey, idOf } from '../../actors/zone/alerts/alert.ts';
@@ -88,6 +89,18 @@ describe('alerts from the command line', () => {
     store.setStatus({ staleMs: 3 * HOUR_MS });
     assert.match(await skein(), /critical +3h\w* +no-quorum +Nothing can be changed: one reaches/);
     store.setStatus({ staleMs: 0 });
+  });
+
+  it('of a namespace are not shown in a later one of that name', async () => {
+    await api.skein(['create', 'namespace', 'bank']);
+    const failed = { ...lost, kind: 'Job', namespace: 'bank', title: 'Job bank/move failed' };
+    const shownWith = (namespaceUid: string): Promise<string> => {
+      put(firingKey(idOf(failed)), JSON.stringify({ ...failed, namespaceUid }));
+      return skein('-n', 'bank');
+    };
+    const uid = uidOfNamespace(api.fixture.options.objects.view, 'bank');
+    assert.match(await shownWith(uid), /Job bank\/move failed/);
+    assert.match(await shownWith('of-an-earlier-one'), /^No alerts\./);
   });
 
   it('are silenced for a while, with a reason, until somebody ends that', async () => {

@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import type { Stored } from '../../kinds/kinds.ts';
+import { uidOfNamespace } from '../../objects/namespace-uid.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 
 const owner = z.object({ kind: z.string(), name: z.string() });
@@ -42,9 +43,6 @@ function ownersOf({ metadata }: Stored<'Pod'>, view: View): readonly Owner[] {
 
 const COPIES_KEY = 'skein.dev/log-copies';
 const EVENTS = 'events-';
-
-const uidOfNamespace = (view: View, namespace: string): string =>
-  view.get('Namespace', '', namespace)?.metadata?.uid ?? '';
 
 export function recordOfPod(pod: Stored<'Pod'>, view: View): PodRecord {
   const { uid = '', namespace = '', name = '', labels = {}, annotations } = pod.metadata ?? {};

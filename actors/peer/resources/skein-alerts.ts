@@ -9,7 +9,7 @@ import type { ExtraRequest, ExtraResource, ExtraResources } from '../../api/extr
 import { hash64 } from '../../kinds/values/stable-hash.ts';
 import type { Objects } from '../../objects/objects.ts';
 import { inNameOf } from '../../objects/store/object-store.ts';
-import { firingIn, idOf } from '../../zone/alerts/alert.ts';
+import { firingIn, idOf, isOrphan } from '../../zone/alerts/alert.ts';
 import type { Alert } from '../../zone/alerts/alert.ts';
 import { topicsOf } from '../../zone/alerts/news.ts';
 import type { Told } from '../../zone/alerts/news.ts';
@@ -67,7 +67,9 @@ function alerts({ store, mesh, objects, clock }: AlertParts): ExtraResource {
     const set = [...silencesIn(store.view).values()];
     const withdrawn = withdrawnNodes(objects.view.list('Node'));
     const why = (alert: Alert): string | undefined => silencedBy(alert, set, withdrawn, nowMs);
-    const firing = new Map(firingIn(store.view));
+    const firing = new Map(
+      [...firingIn(store.view)].filter(([, alert]) => !isOrphan(alert, objects.view)),
+    );
     const { staleMs } = store.status();
     // The log does not have it: nothing can be written there.
     if (staleMs >= QUORUM_PATIENCE_MS) {
@@ -115,7 +117,7 @@ function alertObject(
   silenced: string | undefined,
   cause: string | undefined,
 ) {
-  const { sinceMs, firedAtMs, because: _because, log: _log, ...spec } = alert;
+  const { sinceMs, firedAtMs, because: _because, log: _log, namespaceUid: _uid, ...spec } = alert;
   const { namespace } = spec;
   return {
     kind: 'Alert',

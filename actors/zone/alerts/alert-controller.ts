@@ -6,11 +6,21 @@
 // How long something has lasted is read from the objects, so whoever takes this duty over goes on where it was.
 
 import type { Operation, StoreView } from '../../../consensus/index.ts';
+import { uidOfNamespace } from '../../objects/namespace-uid.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import type { RecordRule } from '../../objects/proposed-writes.ts';
 import { NO_PLAN } from '../duties/controller.ts';
 import type { Controller, Moment, Plan } from '../duties/controller.ts';
-import { alertOf, firingIn, firingKey, firingPrefix, idOf, isFull, parseAlert } from './alert.ts';
+import {
+  alertOf,
+  firingIn,
+  firingKey,
+  firingPrefix,
+  idOf,
+  isFull,
+  isOrphan,
+  parseAlert,
+} from './alert.ts';
 import type { Alert, Symptom, Thing } from './alert.ts';
 import { MACHINE_LOST } from './symptoms/machine-symptoms.ts';
 import { allThings, createSymptoms, LOOKED_AT, thingsOfChange } from './symptoms/symptoms.ts';
@@ -67,6 +77,10 @@ export function alertController(records: Pick<StoreView, 'count' | 'get' | 'rang
       },
       requeueAfterMs: nextLook(symptoms, ages, nowMs),
     });
+    if (before !== undefined && isOrphan(before, view)) {
+      // What is wrong in a new namespace of that name gets an alert of its own.
+      return { ...write({ type: 'delete', key: recordKey }), requeueAfterMs: LEAST_MS };
+    }
     if (found === undefined) {
       if (before === undefined) {
         wellMs.delete(key);
@@ -87,7 +101,10 @@ export function alertController(records: Pick<StoreView, 'count' | 'get' | 'rang
     if (before === undefined && thing.namespace !== '' && isFull(records)) {
       return { ...NO_PLAN, requeueAfterMs: FULL_MS };
     }
-    const alert: Alert = alertOf(found, ages.get(found)!, before?.firedAtMs ?? nowMs);
+    const alert: Alert = {
+      ...alertOf(found, ages.get(found)!, before?.firedAtMs ?? nowMs),
+      ...(thing.namespace !== '' && { namespaceUid: uidOfNamespace(view, thing.namespace) }),
+    };
     return write({ type: 'put', key: recordKey, value: JSON.stringify(alert) });
   };
 

@@ -7,6 +7,8 @@
 import { prefixEnd } from '../../../consensus/index.ts';
 import type { KeyValue, StoreView } from '../../../consensus/index.ts';
 import type { AlertSeverity } from '../../kinds/skein/alert-receiver-fields.ts';
+import { uidOfNamespace } from '../../objects/namespace-uid.ts';
+import type { ObjectView } from '../../objects/objects.ts';
 
 /** What an alert is about. */
 export interface Thing {
@@ -52,6 +54,8 @@ export interface Symptom extends Trouble {
 export interface Alert extends Trouble {
   readonly sinceMs: number;
   readonly firedAtMs: number;
+  /** Tells its namespace from a later one of the same name. */
+  readonly namespaceUid?: string | undefined;
 }
 
 const PREFIX = '/skein/alerts/';
@@ -90,6 +94,12 @@ export function alertOf(symptom: Symptom, sinceMs: number, firedAtMs: number): A
   const { afterMs: _after, untilMs: _until, ...trouble } = symptom;
   return { ...trouble, sinceMs, firedAtMs };
 }
+
+/** Whether it is of a namespace that is gone, although another one may have its name. */
+export const isOrphan = (
+  { namespace, namespaceUid }: Alert,
+  view: Pick<ObjectView, 'get'>,
+): boolean => namespaceUid !== undefined && namespaceUid !== uidOfNamespace(view, namespace);
 
 const RANKS: Readonly<Record<AlertSeverity, number>> = { warning: 1, critical: 2 };
 

@@ -38,7 +38,6 @@ export const secretsOf = ({ spec }: Stored<'Ingress'>): readonly string[] =>
 export function certificateSymptoms(
   secret: Secret,
   view: Pick<ObjectView, 'list'>,
-  nowMs: number,
 ): readonly Symptom[] {
   if (secret.type !== 'kubernetes.io/tls') return [];
   const { name = '', namespace = '' } = secret.metadata ?? {};
@@ -49,13 +48,13 @@ export function certificateSymptoms(
     (spec?.tls ?? []).filter(({ secretName }) => secretName === name).flatMap((one) => one.hosts),
   );
   const named = hosts.filter((host) => host !== undefined).join(', ');
-  const isOver = endsMs <= nowMs;
   const thing = { kind: 'Secret', namespace, name };
   const told = {
     ...thing,
     rule: 'certificate-ends',
-    title: `The certificate for ${named === '' ? `${namespace}/${name}` : named} ${isOver ? 'has ended' : 'ends soon'}`,
-    why: `that in Secret ${namespace}/${name} ${isOver ? 'ended' : 'ends'} at ${timestamp(endsMs)}`,
+    // An alert keeps its words, also when that time has passed.
+    title: `The certificate for ${named === '' ? `${namespace}/${name}` : named} is valid only until ${timestamp(endsMs)}`,
+    why: `it is in Secret ${namespace}/${name}, and browsers refuse it after that`,
     remedy: `See why nobody renewed it: skein describe ingress/${users[0]!.metadata?.name ?? ''} -n ${namespace}`,
     afterMs: 0,
   };

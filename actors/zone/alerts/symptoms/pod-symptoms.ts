@@ -103,7 +103,9 @@ function waitings(pod: Pod, thing: Thing): readonly Found[] {
   const { name = '', namespace = '', creationTimestamp } = pod.metadata ?? {};
   const placed = findCondition(pod.status?.conditions, 'PodScheduled');
   if ((pod.spec?.nodeName ?? '') === '') {
-    if (placed?.status !== 'False') return [];
+    // Whoever holds a pod back, such as a queue of Jobs, wants it to wait.
+    const isHeld = (pod.spec?.schedulingGates ?? []).length > 0;
+    if (placed?.status !== 'False' || isHeld) return [];
     return [
       {
         rule: 'no-room',

@@ -120,7 +120,7 @@ export function createSymptoms(): SymptomsOf {
       case 'Service':
         return from(kind, (service) => serviceSymptoms(service, view, nowMs));
       case 'Secret':
-        return from(kind, (secret) => certificateSymptoms(secret, view, nowMs));
+        return from(kind, (secret) => certificateSymptoms(secret, view));
       default:
         return [];
     }

@@ -1,0 +1,7 @@
+// What outlives a namespace is kept under its uid, so that a later one of the same name inherits nothing.
+
+import type { ObjectView } from './objects.ts';
+
+/** Empty if there is no such namespace. */
+export const uidOfNamespace = (view: Pick<ObjectView, 'get'>, namespace: string): string =>
+  view.get('Namespace', '', namespace)?.metadata?.uid ?? '';
