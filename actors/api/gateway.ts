@@ -38,7 +38,7 @@ import { createFlowOrder } from './flow/flow-order.ts';
 import { createRequestAccount } from './request-account.ts';
 import { createPublication } from './openapi/publication.ts';
 import type { GatewayCounters, GatewayOptions } from './options.ts';
-import { answerPrometheus, isPrometheusPath } from './prometheus/prometheus-api.ts';
+import { isPrometheusPath } from './prometheus/prometheus-path.ts';
 import type { ApiRequest, ApiResponse, User, ProxyTarget } from './request/api-request.ts';
 import { refusal } from './request/api-request.ts';
 import { checkTimeout, isPretty } from './request/parameters.ts';
@@ -228,6 +228,8 @@ export function createGateway(options: GatewayOptions): Gateway {
     const request = readBody === undefined ? arrived : { ...arrived, body: await readBody() };
     if (route.type === 'path') {
       if (isPrometheusPath(route.path)) {
+        // Most peers are never asked, and do without the language.
+        const { answerPrometheus } = await import('./prometheus/prometheus-api.ts');
         return answerPrometheus(options, request, route.path, user);
       }
       return /^\/openapi(\/|$)/.test(route.path)

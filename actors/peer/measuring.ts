@@ -131,7 +131,7 @@ function keepSeries(
   });
   system.spawn('metrics', metricsActor, { collector }, supervision);
   const answers = createPeerAnswers({
-    parts: async () => (await series.get()).parts(),
+    store: series.get,
     description: collector.description,
     clock,
   });

@@ -8,6 +8,9 @@ export type Labels = readonly string[];
 
 export const METRIC_NAME = '__name__';
 
+/** Tells a namespace from a later one of the same name. Stored series have it and matchers see it; no answer shows it. */
+export const NAMESPACE_UID = '__namespace_uid__';
+
 /** Labels from pairs in any order. Of a name that comes twice, the last counts. */
 export function labelsOf(pairs: Iterable<readonly [string, string]>): Labels {
   const known = new Map(pairs);
@@ -34,6 +37,10 @@ export function chosenLabels(labels: Labels, wanted: (name: string) => boolean):
   }
   return chosen;
 }
+
+/** As answers have them. */
+export const shownLabels = (stored: Labels): Labels =>
+  chosenLabels(stored, (name) => name !== NAMESPACE_UID);
 
 /** With one label put in, in the place of another value if there is one. An empty value takes it away. */
 export function withLabel(labels: Labels, name: string, value: string): Labels {

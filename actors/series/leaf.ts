@@ -78,7 +78,7 @@ export interface LeafQuestion {
 }
 
 export interface LeafSeries {
-  /** As they are stored, with `__name__`. */
+  /** As they are stored, with `__name__` and without `NAMESPACE_UID`. */
   readonly labels: Labels;
   /** One for each step, `NO_VALUE` where there is none. For `samples`: one for each of `times`. */
   readonly values: Float64Array;
@@ -141,4 +141,9 @@ export interface LeafSource {
     readonly metrics: readonly MetricDescription[];
     readonly missing: Missing;
   }>;
+  /**
+   * The newest value of each series that fits one of the selectors, as `sampleLine` writes it, and a comment for each
+   * peer that is missing. Peer follows peer, so there may be any number of series.
+   */
+  readonly newest: (selectors: readonly (readonly Matcher[])[]) => AsyncIterable<string>;
 }

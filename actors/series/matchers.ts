@@ -1,7 +1,7 @@
 // Which series a selector means: `{namespace="shop", pod=~"web-.*"}`.
 
 import { userPattern } from '../expressions/user-pattern.ts';
-import { labelValue, type Labels } from './labels.ts';
+import { labelValue, METRIC_NAME, type Labels } from './labels.ts';
 import { QuestionError } from './question-error.ts';
 
 export interface Matcher {
@@ -35,4 +35,15 @@ function valueTest({ label, operator, value }: Matcher): (text: string) => boole
 export function labelsTest(matchers: readonly Matcher[]): (labels: Labels) => boolean {
   const tests = matchers.map((matcher) => [matcher.label, valueTest(matcher)] as const);
   return (labels) => tests.every(([label, test]) => test(labelValue(labels, label)));
+}
+
+/** Whether a series of this metric may fit, which is known before its labels are read. */
+export function nameTest(matchers: readonly Matcher[]): (name: string) => boolean {
+  const tests = matchers.filter(({ label }) => label === METRIC_NAME).map(valueTest);
+  const judged = new Map<string, boolean>();
+  return (name) => {
+    const fits = judged.get(name) ?? tests.every((test) => test(name));
+    judged.set(name, fits);
+    return fits;
+  };
 }

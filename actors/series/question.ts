@@ -46,7 +46,10 @@ export interface Answer extends Notes {
 }
 
 /** Rejects with a `QuestionError` for what is wrong with the question or too much. */
-export async function answerQuestion(source: LeafSource, question: Question): Promise<Answer> {
+export async function answerQuestion(
+  source: Pick<LeafSource, 'answer'>,
+  question: Question,
+): Promise<Answer> {
   const defaults = { readable: [[]], lookbackMs: LOOKBACK_MS, rest: () => undefined };
   const evaluation = new Evaluation({ ...defaults, ...question });
   const { text, steps } = question;

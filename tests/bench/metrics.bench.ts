@@ -79,7 +79,7 @@ async function keep(directory: string, count: number, until: number) {
 /** What a panel of a dashboard asks: the rate of some series over two hours. */
 async function ask(store: SeriesStore): Promise<number> {
   const answers = createPeerAnswers({
-    parts: async () => store.parts(),
+    store: async () => store,
     description: () => undefined,
     clock,
   });

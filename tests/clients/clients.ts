@@ -89,12 +89,13 @@ const prometheus = {
       'Acquire::Languages=none',
     ].flatMap((option) => ['-o', option]);
     await command('apt-get', [...options, 'update'], directory);
-    await unpack('prometheus', directory, options);
+    for (const name of ['prometheus', 'promtool']) await unpack(name, directory, options);
     for (const name of readdirSync(directory)) {
       if (name !== 'unpacked') rmSync(join(directory, name), { recursive: true });
     }
   },
   program: 'unpacked/usr/bin/prometheus',
+  tool: 'unpacked/usr/bin/promtool',
 };
 
 const SOURCES = {
@@ -139,12 +140,12 @@ export async function clientsOrSkip(
   return context.skip();
 }
 
-/** The path of Prometheus; where it cannot be had, says why and skips what asks. */
+/** The path of Prometheus, beside which promtool lies; where it cannot be had, says why and skips what asks. */
 export async function prometheusOrSkip(context: Mocha.Context): Promise<string> {
   const home = join(CACHE, 'prometheus');
   const program = join(home, prometheus.program);
   try {
-    await fetchOnce(home, prometheus, [prometheus.program]);
+    await fetchOnce(home, prometheus, [prometheus.program, prometheus.tool]);
     // Built for a later Debian, it may want what this one has not.
     await command(program, ['--version'], home);
     return program;

@@ -62,7 +62,16 @@ function configuration(server: string): string {
       { source_labels: ['__meta_kubernetes_service_name'], regex: 'measured', action: 'keep' },
     ],
   }));
-  return `${example}${jobs.map((job) => `  - ${JSON.stringify(job)}\n`).join('')}`;
+  const federation = {
+    job_name: 'federation',
+    scheme: 'https',
+    metrics_path: '/prometheus/federate',
+    params: { 'match[]': ['process_open_fds'] },
+    honor_labels: true,
+    static_configs: [{ targets: [new URL(server).host] }],
+    ...access,
+  };
+  return `${example}${[...jobs, federation].map((job) => `  - ${JSON.stringify(job)}\n`).join('')}`;
 }
 
 interface Found {
@@ -91,7 +100,7 @@ describe('Prometheus', function () {
     scratch.remove();
   });
 
-  it('discovers nodes, pods, services and endpoints, and scrapes them', async () => {
+  it('discovers nodes, pods, services and endpoints, scrapes them, and takes what peers keep', async () => {
     const { cluster, follower } = shared();
     const apply = async (...words: string[]): Promise<void> => {
       const applied = await cluster.skein(follower, ['apply', '-f', ...words], MANIFEST);
@@ -139,6 +148,7 @@ describe('Prometheus', function () {
     await until('up{job="peers"}', ['peers 1', 'peers 1', 'peers 1']);
     await until('sum by (job) (skein_raft_is_leader)', ['peers 1']);
     await until('sum by (job) (skein_members{status="alive"})', ['peers 9']);
+    await until('count by (job) (process_open_fds{job="apiserver"})', ['apiserver 3']);
     const watches = 'apiserver_request_total{resource="pods",verb="WATCH"}';
     await until(`sum by (job) (${watches}) > bool 0`, ['peers 1']);
   });

@@ -1,5 +1,6 @@
 // Prometheus' API below /prometheus, so that Grafana and promtool ask this peer as if it were one.
 
+import { Readable as Stream } from 'node:stream';
 import { labelPairs, labelValue, METRIC_NAME, type Labels } from '../../series/labels.ts';
 import type { LeafSource, Missing, Steps } from '../../series/leaf.ts';
 import type { Matcher } from '../../series/matchers.ts';
@@ -12,16 +13,16 @@ import type { ApiRequest, ApiResponse, User } from '../request/api-request.ts';
 import { text } from '../request/api-request.ts';
 import { methodNotAllowed, noSuchPath } from '../status.ts';
 import { answerPieces, labelsObject, notesText } from './answer-text.ts';
-import { FEDERATION_TYPE, federationText } from './federation.ts';
 import { firingAlerts, type FiringAlert } from './firing-alerts.ts';
+import { PROMETHEUS_ROOT } from './prometheus-path.ts';
 import { durationIn, formOfQuestion, limitIn, stepsIn, timeIn } from './question-form.ts';
 import { readableSeries, type Readable } from './readable-series.ts';
 
-const ROOT = '/prometheus';
 const API = 'api/v1/';
+/** What `promtool check` asks for. A peer that answers at all answers questions too. */
+const HEALTH = ['-/healthy', '-/ready'];
 const JSON_TYPE = { 'content-type': 'application/json' };
-
-export const isPrometheusPath = (path: string): boolean => path.startsWith(`${ROOT}/`);
+const TEXT_TYPE = { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' };
 
 /** The release whose API this is. Grafana offers what it knows of that one. */
 const LIKE_VERSION = '3.0.0';
@@ -153,8 +154,16 @@ const answers: Readonly<Record<string, (asked: Asked) => ApiResponse | Promise<A
 /** `label/job/values`. Names with letters that are not plain come as `U__my_2e_label`. */
 const LABEL = /^label\/([^/]+)\/values$/;
 
+function decoded(segment: string): string {
+  try {
+    return decodeURIComponent(segment);
+  } catch {
+    throw new QuestionError(`label ${JSON.stringify(segment)} is not percent-encoded UTF-8`);
+  }
+}
+
 function labelName(segment: string): string {
-  const name = decodeURIComponent(segment);
+  const name = decoded(segment);
   if (!name.startsWith('U__')) return name;
   return name
     .slice(3)
@@ -170,13 +179,17 @@ async function valuesOf(asked: Asked, segment: string): Promise<ApiResponse> {
   return success(sorted(values, asked), missing);
 }
 
-async function federated(asked: Asked): Promise<ApiResponse> {
-  const said = await federationText(asked.source, selectorsOf(asked), asked.nowMs);
-  return text(said, 200, { 'content-type': FEDERATION_TYPE });
+/** The newest values, for a Prometheus that keeps them elsewhere or longer. */
+function federated(asked: Asked): ApiResponse {
+  const selectors = selectorsOf(asked);
+  const lines = selectors.length === 0 ? [] : asked.source.newest(selectors);
+  const stream = Stream.from(lines, { objectMode: false });
+  return { type: 'stream', status: 200, headers: TEXT_TYPE, stream };
 }
 
 async function answerAt(asked: Asked, path: string): Promise<ApiResponse> {
   if (path === 'federate') return federated(asked);
+  if (HEALTH.includes(path)) return text('ok\n');
   if (!path.startsWith(API)) throw noSuchPath();
   const place = path.slice(API.length);
   const [, label] = LABEL.exec(place) ?? [];
@@ -199,7 +212,7 @@ export async function answerPrometheus(
   const form = formOfQuestion(request);
   const asked = { options, source, user, form, readable, nowMs: clock.wallMs() };
   try {
-    return await answerAt(asked, path.slice(ROOT.length + 1));
+    return await answerAt(asked, path.slice(PROMETHEUS_ROOT.length));
   } catch (error) {
     if (!(error instanceof QuestionError)) throw error;
     const said = { status: 'error', errorType: 'bad_data', error: error.message };

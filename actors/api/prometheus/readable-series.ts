@@ -1,10 +1,11 @@
 // Which series somebody may read. What is left out here is never asked for, so that not even its number is known.
 //
-//   series with a namespace    `get` on `pods` of metrics.k8s.io there
+//   series with a namespace    `get` on `pods` of metrics.k8s.io there; in all, for those of a namespace that is gone
 //   other series of machines   `get` on `nodes` of metrics.k8s.io
 //   series of the peers        `get` on /metrics
 
 import type { ObjectView } from '../../objects/objects.ts';
+import { NAMESPACE_UID } from '../../series/labels.ts';
 import type { Matcher } from '../../series/matchers.ts';
 import type { Authorizer } from '../authorization/attributes.ts';
 import type { User } from '../request/api-request.ts';
@@ -43,9 +44,11 @@ export function readableSeries(
   const readable: (readonly Matcher[])[] = [];
   if (pods) readable.push([is('namespace', '!=', '')]);
   else {
-    const names = view.list('Namespace').map(({ metadata }) => metadata?.name ?? '');
-    const allowed = names.filter((name) => mayGet('pods', name));
-    if (allowed.length > 0) readable.push([is('namespace', '=~', allowed.join('|'))]);
+    const uids = view
+      .list('Namespace')
+      .filter(({ metadata }) => mayGet('pods', metadata?.name ?? ''))
+      .flatMap(({ metadata }) => metadata?.uid ?? []);
+    if (uids.length > 0) readable.push([is(NAMESPACE_UID, '=~', uids.join('|'))]);
   }
   if (nodes) readable.push([is('namespace', '=', ''), is('job', '!=', PEERS)]);
   if (peers) readable.push([is('namespace', '=', ''), is('job', '=', PEERS)]);

@@ -3,9 +3,10 @@
 import type { Clock } from '../../../runtime/index.ts';
 import { labelsKey } from '../../series/labels.ts';
 import type { Labels } from '../../series/labels.ts';
-import type { MetricDescription } from '../../series/leaf.ts';
+import { createDescriptions } from './descriptions.ts';
+import type { Descriptions } from './descriptions.ts';
 import type { Scrape, ScrapeTarget } from './scrape/scrape-target.ts';
-import { readDescriptions, readExported } from './scrape/scrape-text.ts';
+import { readExported } from './scrape/scrape-text.ts';
 import { openTable } from './store/series-head.ts';
 import type { Reading } from './store/series-head.ts';
 import type { SeriesStore } from './store/series-store.ts';
@@ -24,7 +25,6 @@ const ADDED_SAMPLES = 2;
 const ASKED_LIMIT = 8;
 /** Nobody is asked after this time, so that a turn ends before the next one. */
 const ASKING_LIMIT_MS = 15_000;
-const DESCRIPTIONS_LIMIT = 10_000;
 /** A target that does not answer is told the second time: it may only be starting. */
 const FAILED_LIMIT = 2;
 const TOLD_LIMIT = 16;
@@ -41,7 +41,7 @@ export interface Collector {
   readonly collect: (signal: AbortSignal) => Promise<void>;
   /** What is missing and why, as sentences; none when all is well. */
   readonly troubles: () => readonly string[];
-  readonly description: (name: string) => MetricDescription | undefined;
+  readonly description: Descriptions['of'];
 }
 
 interface Failure {
@@ -51,16 +51,10 @@ interface Failure {
 
 export function createCollector(parts: CollectorParts): Collector {
   const { readOwn, scrape, clock } = parts;
-  const descriptions = new Map<string, MetricDescription>();
+  const descriptions = createDescriptions();
   let failures = new Map<string, Failure>();
   let refused = 0;
   let store: SeriesStore | undefined;
-
-  const learn = (text: string): void => {
-    for (const description of readDescriptions(text)) {
-      if (descriptions.size < DESCRIPTIONS_LIMIT) descriptions.set(description.name, description);
-    }
-  };
 
   const collect: Collector['collect'] = async (signal) => {
     store = await parts.store();
@@ -69,15 +63,17 @@ export function createCollector(parts: CollectorParts): Collector {
     const read = (key: string, labels: Labels, isOwn: boolean, text: string, limit: number) => {
       // A pod may get another address or other labels.
       const table = openTable(head, `${key} ${labelsKey(labels)}`, labels, isOwn);
-      const exported = readExported(text, table, (series) => head.texts[series]!, limit);
-      if (exported.ok && exported.value.added.length > 0) learn(text);
-      return exported;
+      return readExported(text, table, (series) => head.texts[series]!, limit);
     };
     const readings: Reading[] = [];
+    const keep = (reading: Reading, text: string): void => {
+      readings.push(reading);
+      descriptions.learn(reading.table, text, reading.added.length > 0);
+    };
     for (const { key, labels, text } of await readOwn()) {
       const exported = read(key, labels, true, text, Infinity);
       if (!exported.ok) throw exported.error;
-      readings.push(exported.value);
+      keep(exported.value, text);
     }
 
     const failed = new Map<string, Failure>();
@@ -87,9 +83,10 @@ export function createCollector(parts: CollectorParts): Collector {
       const seconds = (clock.monotonicMs() - beganMs) / 1_000;
       const told = (isUp: number): string => `\nup ${isUp}\nscrape_duration_seconds ${seconds}\n`;
       const limit = SAMPLES_LIMIT + ADDED_SAMPLES;
-      const exported = answer.ok ? read(key, labels, false, answer.value + told(1), limit) : answer;
+      const text = answer.ok ? answer.value + told(1) : '';
+      const exported = answer.ok ? read(key, labels, false, text, limit) : answer;
       if (exported.ok) {
-        readings.push(exported.value);
+        keep(exported.value, text);
         return;
       }
       const { code, message } = exported.error;
@@ -118,6 +115,7 @@ export function createCollector(parts: CollectorParts): Collector {
     await Promise.all(Array.from({ length: ASKED_LIMIT }, askInTurn));
     if (signal.aborted) return;
     failures = failed;
+    descriptions.endTurn();
     refused = await store.add(atMs, readings);
     // Without an engine no pod can be asked. What the machine does meanwhile is kept all the same.
     if (unknown !== undefined) throw unknown;
@@ -135,7 +133,6 @@ export function createCollector(parts: CollectorParts): Collector {
           .map(({ sentence }) => sentence),
       ].slice(0, TOLD_LIMIT);
     },
-    description: (name) =>
-      descriptions.get(name) ?? descriptions.get(name.replace(/_(total|bucket|sum|count)$/, '')),
+    description: descriptions.of,
   };
 }

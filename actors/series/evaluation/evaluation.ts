@@ -112,7 +112,7 @@ export class Evaluation {
     return joined.sort((a, b) => compareLabels(a.labels, b.labels));
   }
 
-  async answer(source: LeafSource): Promise<Missing> {
+  async answer(source: Pick<LeafSource, 'answer'>): Promise<Missing> {
     if (this.#questions.size === 0) return [];
     const { series, missing } = await source.answer([...this.#questions.values()]);
     for (const [index, key] of [...this.#questions.keys()].entries()) {

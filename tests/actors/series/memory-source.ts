@@ -1,6 +1,6 @@
 // Series in memory, for tests: the smallest store that answers questions.
 
-import { labelsOf, labelsKey, type Labels } from '../../../actors/series/labels.ts';
+import { labelsOf, labelsKey, shownLabels, type Labels } from '../../../actors/series/labels.ts';
 import { answerLeaf } from '../../../actors/series/leaf-answer.ts';
 import {
   NO_VALUE,
@@ -13,6 +13,7 @@ import {
 } from '../../../actors/series/leaf.ts';
 import { labelsTest, type Matcher } from '../../../actors/series/matchers.ts';
 import { QuestionError } from '../../../actors/series/question-error.ts';
+import { sampleLine } from '../../../actors/series/sample-line.ts';
 
 export const series = (
   labels: Readonly<Record<string, string>>,
@@ -46,7 +47,7 @@ export class MemorySource implements LeafSource {
         `more than ${SERIES_LIMIT} series answer: add labels to the selector`,
       );
     }
-    return chosen;
+    return chosen.map((one) => ({ ...one, labels: shownLabels(one.labels) }));
   }
 
   readonly answer: LeafSource['answer'] = async (questions) => {
@@ -75,4 +76,11 @@ export class MemorySource implements LeafSource {
     metrics: this.metrics,
     missing: this.missing,
   });
+
+  async *newest(selectors: readonly (readonly Matcher[])[]): AsyncGenerator<string> {
+    for (const { labels, samples } of this.#chosen(selectors)) {
+      const { times, values } = samples(-Infinity, Infinity);
+      yield sampleLine(labels, values.at(-1)!, times.at(-1)!);
+    }
+  }
 }

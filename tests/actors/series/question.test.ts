@@ -114,8 +114,6 @@ describe('a question in PromQL', () => {
     const source = new MemorySource(stored);
     const readable = [[{ label: 'namespace', operator: '=~', value: 'shop' }]] as const;
     const spying = {
-      find: source.find,
-      describe: source.describe,
       answer: (questions: readonly LeafQuestion[]) => {
         asked.push(...questions);
         return source.answer(questions);

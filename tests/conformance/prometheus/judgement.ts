@@ -60,7 +60,7 @@ class Store {
     return this.#asked.some((matchers) => this.#histograms.some(labelsTest(matchers)));
   }
 
-  get source(): LeafSource {
+  get source(): Pick<LeafSource, 'answer'> {
     this.#asked = [];
     const stored = [...this.#series.values()].map(({ labels, samples }): StoredSeries => {
       const times = Float64Array.from(samples.keys()).sort();
@@ -69,8 +69,6 @@ class Store {
     });
     const source = new MemorySource(stored);
     return {
-      find: source.find,
-      describe: source.describe,
       answer: (questions) => {
         this.#asked.push(...questions.map(({ leaf }) => leaf.matchers));
         return source.answer(questions);
@@ -144,7 +142,10 @@ function noteProblem({ expects }: Case, { warnings, infos }: Answer): string | u
 }
 
 /** An instant must have the same answer as the middle one of three steps. */
-async function problemInGraph(one: Case, source: LeafSource): Promise<string | undefined> {
+async function problemInGraph(
+  one: Case,
+  source: Pick<LeafSource, 'answer'>,
+): Promise<string | undefined> {
   const depends = /(start|end|range|step)\(\)/.test(one.text);
   if (one.stepMs !== 0 || one.range !== undefined || one.string !== undefined || depends)
     return undefined;
@@ -160,7 +161,10 @@ async function problemInGraph(one: Case, source: LeafSource): Promise<string | u
   return problem && `in a graph, ${problem}`;
 }
 
-async function problemOf(one: Case, source: LeafSource): Promise<string | undefined> {
+async function problemOf(
+  one: Case,
+  source: Pick<LeafSource, 'answer'>,
+): Promise<string | undefined> {
   const { text, startMs, endMs, stepMs } = one;
   try {
     const answer = await answerQuestion(source, { text, steps: { startMs, endMs, stepMs } });

@@ -1,5 +1,6 @@
 // Joins what several parts have of one series. Pure.
 
+import { NO_VALUE } from '../../../series/leaf.ts';
 import type { Samples } from '../../../series/leaf.ts';
 
 /** How many of the times are at most `limitMs`. */
@@ -20,7 +21,10 @@ export const rowsBetween = (
   untilMs: number,
 ): readonly [number, number] => [countUntil(times, afterMs), countUntil(times, untilMs)];
 
-/** Parts overlap when the clock was set back, or a crash came between two steps of the store. Then the later part counts. */
+/**
+ * Parts overlap when the clock was set back, a crash came between two steps of the store, or a namespace was made anew.
+ * Then the later part counts, unless it only says that the series has ended.
+ */
 export function joinSamples(parts: readonly Samples[]): Samples {
   const filled = parts.filter(({ times }) => times.length > 0);
   if (filled.length === 1) return filled[0]!;
@@ -40,7 +44,9 @@ export function joinSamples(parts: readonly Samples[]): Samples {
 
 function inOrder(times: Float64Array, values: Float64Array): Samples {
   const known = new Map<number, number>();
-  times.forEach((atMs, at) => known.set(atMs, values[at]!));
+  times.forEach((atMs, at) => {
+    if (values[at] !== NO_VALUE || !known.has(atMs)) known.set(atMs, values[at]!);
+  });
   const rising = Float64Array.from(known.keys()).sort();
   return { times: rising, values: rising.map((atMs) => known.get(atMs)!) };
 }

@@ -7,8 +7,10 @@ import { chosenLabels, labelsKey, labelValue, METRIC_NAME } from '../../../serie
 import type { Labels } from '../../../series/labels.ts';
 import type { Matcher } from '../../../series/matchers.ts';
 import { QuestionError } from '../../../series/question-error.ts';
-import type { SeriesPart } from '../store/series-part.ts';
+import type { Descriptions } from '../descriptions.ts';
+import type { SeriesStore } from '../store/series-store.ts';
 import { answerInTurns } from './answer-in-turns.ts';
+import { newestLines } from './newest-lines.ts';
 import { findSeries, storedSeries } from './stored-series.ts';
 
 export interface PeerAnswers {
@@ -23,11 +25,12 @@ export interface PeerAnswers {
   readonly describe: (
     selectors: readonly (readonly Matcher[])[],
   ) => Promise<readonly MetricDescription[]>;
+  readonly newest: (selectors: readonly (readonly Matcher[])[]) => AsyncGenerator<string>;
 }
 
 export interface AnswerParts {
-  readonly parts: () => Promise<readonly SeriesPart[]>;
-  readonly description: (name: string) => MetricDescription | undefined;
+  readonly store: () => Promise<Pick<SeriesStore, 'newest' | 'parts'>>;
+  readonly description: Descriptions['of'];
   readonly clock: Clock;
 }
 
@@ -48,7 +51,8 @@ function wantedOf(labels: Labels, only: string | undefined): Labels {
   return chosenLabels(labels, (name) => name === only);
 }
 
-export function createPeerAnswers({ parts, description, clock }: AnswerParts): PeerAnswers {
+export function createPeerAnswers({ store, description, clock }: AnswerParts): PeerAnswers {
+  const parts = async () => (await store()).parts();
   const find: PeerAnswers['find'] = async (selectors, fromMs, untilMs, only) => {
     const known = new Map<string, Labels>();
     for (const matchers of selectors) {
@@ -63,10 +67,19 @@ export function createPeerAnswers({ parts, description, clock }: AnswerParts): P
   return {
     find,
     describe: async (selectors) => {
-      const nowMs = clock.wallMs();
-      const series = await find(selectors, nowMs - LOOKBACK_MS, nowMs);
-      const names = new Set(series.map((labels) => labelValue(labels, METRIC_NAME)));
-      return [...names].flatMap((name) => description(name) ?? []);
+      const untilMs = clock.wallMs();
+      const known = new Map<string, MetricDescription>();
+      for (const matchers of selectors) {
+        const wanted = { matchers, fromMs: untilMs - LOOKBACK_MS, untilMs };
+        for (const { labels, pieces } of await findSeries(await parts(), wanted)) {
+          const found = description(labelValue(labels, METRIC_NAME), pieces.at(-1)!.series.table);
+          if (found !== undefined) known.set(found.name, found);
+        }
+      }
+      return [...known.values()];
+    },
+    newest: async function* (selectors) {
+      yield* newestLines((await store()).newest(), selectors, clock);
     },
     answer: async function* ({ leaf, steps }) {
       const found = await findSeries(await parts(), {

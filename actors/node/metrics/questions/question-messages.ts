@@ -39,6 +39,7 @@ export const seriesQuestion = z.discriminatedUnion('type', [
     only: z.string().optional(),
   }),
   z.object({ type: z.literal('describe'), selectors }),
+  z.object({ type: z.literal('newest'), selectors }),
 ]);
 export type SeriesQuestion = z.infer<typeof seriesQuestion>;
 
@@ -62,6 +63,7 @@ export const seriesAnswer = z.union([
       }),
     ),
   }),
+  z.object({ lines: z.string() }),
   z.object({ refused: z.string() }),
   z.object({ end: z.literal(true) }),
 ]);

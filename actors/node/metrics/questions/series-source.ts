@@ -20,6 +20,8 @@ const PROTOCOL = '/skein/series/1';
 const ANSWER_LIMIT_MS = 10_000;
 /** How many peers are asked at once; in a large cluster most links must first be opened. */
 const ASKED_LIMIT = 64;
+/** How many are asked at once for all that they have, which is in memory until it is handed on. */
+const WHOLE_LIMIT = 4;
 /** About how long a message is. */
 const MESSAGE_BYTES = 256 * 1024;
 /** A guess at what a series needs beside its values. */
@@ -102,6 +104,9 @@ async function* answersTo(
       )) {
         yield { metrics: some };
       }
+      return;
+    case 'newest':
+      for await (const lines of answers.newest(question.selectors)) yield { lines };
   }
 }
 
@@ -191,13 +196,16 @@ export function createSeriesSource(parts: SeriesSourceParts): SeriesSource {
     return said;
   };
 
-  /** What all peers say that answer. Stops with the first `QuestionError`. */
-  const askAll = async (question: SeriesQuestion) => {
+  const allNodes = (): readonly string[] => {
     const nodes = view.list('Node').map(({ metadata }) => metadata?.name ?? '');
-    const left = answers === undefined || nodes.includes(node) ? nodes : [...nodes, node];
+    return answers === undefined || nodes.includes(node) ? nodes : [...nodes, node];
+  };
+
+  /** What those of them say that answer. Stops with the first `QuestionError`. */
+  const askAll = async (question: SeriesQuestion, nodes = allNodes()) => {
     const said: SeriesAnswer[] = [];
     const missing: string[] = [];
-    const asked = left.values();
+    const asked = nodes.values();
     const count = createCount();
     const askInTurn = async (): Promise<void> => {
       for (const one of asked) {
@@ -254,6 +262,16 @@ export function createSeriesSource(parts: SeriesSourceParts): SeriesSource {
         for (const metric of answer.metrics) known.set(metric.name, metric);
       }
       return { metrics: [...known.values()], missing };
+    },
+    newest: async function* (selectors) {
+      const wanted = selectors.map((matchers) => [...matchers]);
+      const nodes = allNodes();
+      for (let first = 0; first < nodes.length; first += WHOLE_LIMIT) {
+        const some = nodes.slice(first, first + WHOLE_LIMIT);
+        const { said, missing } = await askAll({ type: 'newest', selectors: wanted }, some);
+        for (const sentence of missing) yield `# ${sentence.replaceAll('\n', ' ')}\n`;
+        for (const answer of said) if ('lines' in answer) yield answer.lines;
+      }
     },
     close: stop,
   };

@@ -2,10 +2,10 @@
 
 import type { Clock } from '../../../../runtime/index.ts';
 import { wait } from '../../../../runtime/index.ts';
-import { labelsKey, labelValue, METRIC_NAME } from '../../../series/labels.ts';
+import { labelsKey, labelValue, METRIC_NAME, shownLabels } from '../../../series/labels.ts';
 import type { Labels } from '../../../series/labels.ts';
 import type { LeafFunction, Samples, StoredSeries } from '../../../series/leaf.ts';
-import { labelsTest } from '../../../series/matchers.ts';
+import { labelsTest, nameTest } from '../../../series/matchers.ts';
 import type { Matcher } from '../../../series/matchers.ts';
 import { QuestionError } from '../../../series/question-error.ts';
 import { OUTLINE_STEP_MS } from '../store/outline.ts';
@@ -74,21 +74,21 @@ export async function findSeries(
   { matchers, fromMs, untilMs, apply = 'newest' }: Wanted,
 ): Promise<readonly FoundSeries[]> {
   const fits = labelsTest(matchers);
-  const fitsName = labelsTest(matchers.filter(({ label }) => label === METRIC_NAME));
+  const fitsName = nameTest(matchers);
   /** The same series is in many parts. */
   const judged = new Map<string, Labels | undefined>();
   const labelsOf = ({ text, table }: PartSeries, tableKey: string): Labels | undefined => {
     const key = `${tableKey}\n${text}`;
     if (judged.has(key)) return judged.get(key);
     const labels = labelsOfSeries(text, table.labels, table.isOwn);
-    const fitting = fits(labels) ? labels : undefined;
+    const fitting = fits(labels) ? shownLabels(labels) : undefined;
     judged.set(key, fitting);
     return fitting;
   };
   const found = new Map<string, { readonly labels: Labels; readonly pieces: Piece[] }>();
   const { chosen, fullFromMs } = partsFor(parts, fromMs, untilMs);
   for (const part of chosen) {
-    const { times, series } = await part.find((name) => fitsName([METRIC_NAME, name]));
+    const { times, series } = await part.find(fitsName);
     const tableKeys = new Map<unknown, string>();
     for (const one of series) {
       const tableKey = tableKeys.get(one.table) ?? labelsKey(one.table.labels);
@@ -138,7 +138,9 @@ export async function* storedSeries(
 async function readBatch(found: readonly FoundSeries[]): Promise<readonly StoredSeries[]> {
   const byPart = new Map<SeriesPart, PartSeries[]>();
   for (const { part, series } of found.flatMap(({ pieces }) => pieces)) {
-    byPart.set(part, [...(byPart.get(part) ?? []), series]);
+    const its = byPart.get(part);
+    if (its === undefined) byPart.set(part, [series]);
+    else its.push(series);
   }
   const packed = new Map<PartSeries, Uint8Array>();
   for (const [part, series] of byPart) {

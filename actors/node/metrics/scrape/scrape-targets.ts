@@ -2,8 +2,9 @@
 
 import type { Stored } from '../../../kinds/kinds.ts';
 import { lastingContainers } from '../../../kinds/pod/lasting-containers.ts';
+import { uidOfNamespace } from '../../../objects/namespace-uid.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import { labelsOf } from '../../../series/labels.ts';
+import { labelsOf, NAMESPACE_UID } from '../../../series/labels.ts';
 import { monitoredPorts, monitorsIn, portOfPod } from './monitors.ts';
 import type { WantedPort } from './monitors.ts';
 import type { ScrapeTarget } from './scrape-target.ts';
@@ -49,7 +50,7 @@ function containerWith(pod: Stored<'Pod'>, port: number): string | undefined {
 
 export function scrapeTargets(
   node: string,
-  view: Pick<ObjectView, 'kinds' | 'list' | 'podsOnNode'>,
+  view: Pick<ObjectView, 'get' | 'kinds' | 'list' | 'podsOnNode'>,
   placeOf: (podUid: string) => PodPlace | undefined,
 ): readonly ScrapeTarget[] {
   const monitors = monitorsIn(view);
@@ -73,6 +74,7 @@ export function scrapeTargets(
             ...labels,
             instance: `${place.address}:${port}`,
             namespace,
+            [NAMESPACE_UID]: uidOfNamespace(view, namespace),
             pod: name,
             ...(container !== undefined && { container }),
             node,

@@ -33,13 +33,9 @@ export function headPart(head: SeriesHead): SeriesPart {
     untilMs: head.times.at(-1) ?? -Infinity,
     isOutline: false,
     find: async (isAsked) => {
-      const names = new Map<string, boolean>();
       const series: PartSeries[] = [];
       head.texts.forEach((text, at) => {
-        const name = metricNameOf(text);
-        const isWanted = names.get(name) ?? isAsked(name);
-        names.set(name, isWanted);
-        if (!isWanted || head.firstRows[at]! >= head.times.length) return;
+        if (!isAsked(metricNameOf(text)) || head.firstRows[at]! >= head.times.length) return;
         const table = head.tables[head.tableOf[at]!]!;
         series.push({
           table,

@@ -41,6 +41,8 @@ export interface SeriesStoreOptions {
 export interface SeriesStore {
   /** The head to which the next readings belong. It may be another one after each `add`. */
   readonly head: () => SeriesHead;
+  /** The head that has the newest row. */
+  readonly newest: () => SeriesHead;
   /** Resolves with the number of new series for which there was no room. */
   readonly add: (atMs: number, readings: readonly Reading[]) => Promise<number>;
   /** All that can be asked now. Oldest first, outlines before all others. */
@@ -80,6 +82,8 @@ export async function openSeriesStore(options: SeriesStoreOptions): Promise<Seri
   let head = createSeriesHead();
   let journal = newJournal(newest + 1);
   let waiting: Waiting | undefined;
+  /** The head before this one, until this one has a row. */
+  let sealed: SeriesHead | undefined;
   let trouble: string | undefined;
 
   const told = new Set<string>();
@@ -140,6 +144,7 @@ export async function openSeriesStore(options: SeriesStoreOptions): Promise<Seri
     }
     await journal.file?.close().catch(() => undefined);
     waiting = { head, number: journal.number };
+    sealed = head;
     head = successorOf(head);
     journal = newJournal(journal.number + 1);
     if (await sealWaiting()) await drawOutline().catch(troubled);
@@ -196,6 +201,7 @@ export async function openSeriesStore(options: SeriesStoreOptions): Promise<Seri
 
   return {
     head: () => head,
+    newest: () => sealed ?? head,
     add: async (atMs, readings) => {
       const backMs = (head.times.at(-1) ?? -Infinity) - atMs;
       if (backMs >= 0) {
@@ -206,6 +212,7 @@ export async function openSeriesStore(options: SeriesStoreOptions): Promise<Seri
       const { row, refused } = layOut(head, readings, SERIES_LIMIT);
       const record = journalRecord(head, journal.told, atMs, row);
       appendRow(head, atMs, row);
+      sealed = undefined;
       await write(record);
       await sealWaiting();
       if (isDue(atMs)) await seal();

@@ -1,6 +1,6 @@
 // Reads a series as targets write it, such as `sent_total{to="a"}`, and gives it our labels. Pure.
 
-import { labelsOf, METRIC_NAME } from '../../../series/labels.ts';
+import { labelsOf, METRIC_NAME, NAMESPACE_UID } from '../../../series/labels.ts';
 import type { Labels } from '../../../series/labels.ts';
 
 /** A longer text is refused. */
@@ -54,7 +54,7 @@ export function metricNameOf(text: string): string {
 }
 
 /** These say where a series comes from, and decide who may read it. */
-const OURS = ['namespace', 'pod', 'container', 'node'];
+const OURS = ['namespace', NAMESPACE_UID, 'pod', 'container', 'node'];
 
 /**
  * The labels of a series with those of its table. A target cannot overwrite these: what it says goes into `exported_...`,

@@ -2,11 +2,12 @@
 
 import type { Clock } from '../../../../runtime/index.ts';
 import type { MachineState } from '../../../objects/machine-state.ts';
+import { uidOfNamespace } from '../../../objects/namespace-uid.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import { labelsOf } from '../../../series/labels.ts';
+import { labelsOf, NAMESPACE_UID } from '../../../series/labels.ts';
 import type { Labels } from '../../../series/labels.ts';
 import { printMetrics } from '../metrics/metric-family.ts';
-import type { MetricFamily } from '../metrics/metric-family.ts';
+import type { MetricFamily, Sample } from '../metrics/metric-family.ts';
 import type { UsageSample } from '../usage-report.ts';
 import { containerSeries } from './container-series.ts';
 import type { MeasuredContainer } from './container-series.ts';
@@ -50,6 +51,13 @@ export function createOwnExports(parts: OwnExportsParts): () => Promise<readonly
     ]),
     text,
   });
+  const withUid = (sample: Sample): Sample => {
+    const namespace = sample.labels?.['namespace'];
+    const uid = namespace === undefined ? '' : uidOfNamespace(view, namespace);
+    return uid === '' ? sample : { ...sample, labels: { ...sample.labels, [NAMESPACE_UID]: uid } };
+  };
+  const printed = (families: readonly MetricFamily[]): string =>
+    printMetrics(families.map((family) => ({ ...family, samples: family.samples.map(withUid) })));
   return async () => {
     const [machine, containers, machineFamilies, claims] = await Promise.all([
       parts.readMachine(),
@@ -73,9 +81,9 @@ export function createOwnExports(parts: OwnExportsParts): () => Promise<readonly
     return [
       exported('apiserver', parts.printPeer()),
       exported('node-exporter', printMetrics(machineFamilies)),
-      exported('kube-state-metrics', printMetrics(states)),
-      exported('kubelet', printMetrics(claims)),
-      exported('kubelet', printMetrics(containerSeries(containers, pods)), '/metrics/cadvisor'),
+      exported('kube-state-metrics', printed(states)),
+      exported('kubelet', printed(claims)),
+      exported('kubelet', printed(containerSeries(containers, pods)), '/metrics/cadvisor'),
     ];
   };
 }

@@ -120,7 +120,9 @@ function look(state: AutoscalerState, key: string, ctx: Doing): void {
     async (): Promise<Measured> => {
       const [usages, exported] = await Promise.all([
         state.usage.of([...nodes]),
-        readSeriesFor(autoscaler, state.series(), ctx.clock.wallMs()).catch(() => undefined),
+        readSeriesFor(autoscaler, state.objects.view, state.series(), ctx.clock.wallMs()).catch(
+          () => undefined,
+        ),
       ]);
       return { usages, exported };
     },

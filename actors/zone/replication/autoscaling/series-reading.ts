@@ -6,7 +6,9 @@ import type {
 } from 'kubernetes-types/autoscaling/v2.d.ts';
 import { selectorOf } from '../../../kinds/values/label-selectors.ts';
 import type { LabelRequirement } from '../../../kinds/values/label-selectors.ts';
-import { labelValue, METRIC_NAME } from '../../../series/labels.ts';
+import { uidOfNamespace } from '../../../objects/namespace-uid.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import { labelValue, METRIC_NAME, NAMESPACE_UID } from '../../../series/labels.ts';
 import { LOOKBACK_MS, NO_VALUE } from '../../../series/leaf.ts';
 import type { LeafQuestion, LeafSource } from '../../../series/leaf.ts';
 import type { Matcher } from '../../../series/matchers.ts';
@@ -46,7 +48,7 @@ function matcherOf({ key, operator, values }: LabelRequirement): Matcher {
 /** Only of the namespace of the autoscaler, so that it tells nothing of others. */
 function questionOf(
   { name, selector }: MetricIdentifier,
-  namespace: string,
+  namespace: readonly Matcher[],
   nowMs: number,
 ): LeafQuestion {
   const isCounter = COUNTER.test(name);
@@ -54,7 +56,7 @@ function questionOf(
     leaf: {
       matchers: [
         { label: METRIC_NAME, operator: '=', value: name },
-        { label: 'namespace', operator: '=', value: namespace },
+        ...namespace,
         ...(selector === undefined ? [] : (selectorOf(selector) ?? [])).map(matcherOf),
       ],
       apply: isCounter ? 'rate' : 'newest',
@@ -71,12 +73,17 @@ const namedBy = ({ spec }: HorizontalPodAutoscaler): readonly MetricIdentifier[]
 /** Peers that do not answer are left out: their pods have no value then. */
 export async function readSeriesFor(
   autoscaler: HorizontalPodAutoscaler,
+  view: Pick<ObjectView, 'get'>,
   source: LeafSource | undefined,
   nowMs: number,
 ): Promise<MetricsNow | undefined> {
   const metrics = namedBy(autoscaler);
   if (source === undefined || metrics.length === 0) return undefined;
-  const { namespace = '' } = autoscaler.metadata ?? {};
+  const { namespace: name = '' } = autoscaler.metadata ?? {};
+  const namespace: readonly Matcher[] = [
+    { label: 'namespace', operator: '=', value: name },
+    { label: NAMESPACE_UID, operator: '=', value: uidOfNamespace(view, name) },
+  ];
   const { series } = await source.answer(
     metrics.map((metric) => questionOf(metric, namespace, nowMs)),
   );

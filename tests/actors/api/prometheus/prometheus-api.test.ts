@@ -1,8 +1,11 @@
 // Questions about metrics below /prometheus, as Grafana and promtool ask them.
 
 import assert from 'node:assert/strict';
+import { text as textOf } from 'node:stream/consumers';
 import type { ExtraResource } from '../../../../actors/api/extra-resources.ts';
 import type { ApiResponse } from '../../../../actors/api/request/api-request.ts';
+import { uidOfNamespace } from '../../../../actors/objects/namespace-uid.ts';
+import { NAMESPACE_UID } from '../../../../actors/series/labels.ts';
 import { ok } from '../../../../runtime/index.ts';
 import { MemorySource, series } from '../../series/memory-source.ts';
 import { as, createFixture } from '../gateway-fixture.ts';
@@ -14,16 +17,12 @@ const NOW = Date.parse('2026-11-22T12:00:00Z') / 1000;
 const one = (labels: Readonly<Record<string, string>>, value: number) =>
   series(labels, [[NOW - 10, value]]);
 
-const source = new MemorySource(
-  [
-    one({ __name__: 'busy', namespace: 'default', pod: 'web-0' }, 1),
-    one({ __name__: 'busy', namespace: 'bank', pod: 'safe-0' }, 2),
-    one({ __name__: 'busy', node: 'n1', job: 'node-exporter' }, 4),
-    one({ __name__: 'busy', node: 'n1', job: 'apiserver' }, 8),
-  ],
-  [{ name: 'busy', type: 'gauge', help: 'How busy it is.', unit: '' }],
-  ['p7 did not answer'],
-);
+const stored = (uidOfDefault: string) => [
+  one({ __name__: 'busy', namespace: 'default', [NAMESPACE_UID]: uidOfDefault, pod: 'web-0' }, 1),
+  one({ __name__: 'busy', namespace: 'bank', [NAMESPACE_UID]: 'bank', pod: 'safe-0' }, 2),
+  one({ __name__: 'busy', node: 'n1', job: 'node-exporter' }, 4),
+  one({ __name__: 'busy', node: 'n1', job: 'apiserver' }, 8),
+];
 
 /** What an answer may have, as far as the tests look into it. */
 interface Said {
@@ -63,7 +62,11 @@ const alert: ExtraResource = {
 };
 
 async function opened() {
-  const { ask } = await createFixture({ series: source, roles: true, extras: [alert] });
+  const kept: ReturnType<typeof stored> = [];
+  const described = { name: 'busy', type: 'gauge', help: 'How busy it is.', unit: '' } as const;
+  const source = new MemorySource(kept, [described], ['p7 did not answer']);
+  const { ask, options } = await createFixture({ series: source, roles: true, extras: [alert] });
+  kept.push(...stored(uidOfNamespace(options.objects.view, 'default')));
   const asked = async (path: string, headers?: Record<string, string>) =>
     saidIn(await ask('GET', `${API}/${path}`, undefined, headers));
   const sum = async (user: string): Promise<unknown> => {
@@ -140,6 +143,20 @@ describe('/prometheus', () => {
     assert.equal(await sum('carol'), '13');
   });
 
+  it('shows nothing of an earlier namespace to those of a new one with its name', async () => {
+    const { ask, asked, sum, grant } = await opened();
+    const made = await ask('POST', '/api/v1/namespaces', { metadata: { name: 'bank' } });
+    assert.equal(made.status, 201);
+    const pods = [{ apiGroups: ['metrics.k8s.io'], verbs: ['get'], resources: ['pods'] }];
+    await grant('pods', 'bank', pods);
+    assert.equal(await sum('carol'), undefined);
+    assert.deepEqual((await asked('label/pod/values', as('carol'))).data, []);
+    const chosen = await asked(`query?query={${NAMESPACE_UID}="bank"}`, as('carol'));
+    assert.deepEqual(chosen.data.result, []);
+    await grant('all-pods', '', pods);
+    assert.equal(await sum('carol'), '3');
+  });
+
   it('refuses whom it does not know, and says what is wrong with a question', async () => {
     const { ask, asked } = await opened();
     const nobody = await ask('GET', `${API}/query?query=up`, undefined, { authorization: '' });
@@ -152,6 +169,7 @@ describe('/prometheus', () => {
       'query_range?query=up&start=1&end=2': /step is missing/,
       'query_range?query=up&start=2&end=1&step=1': /the end is before the start/,
       'query_range?query=up&start=0&end=20000&step=1': /20001 steps are too many/,
+      'label/%ff/values': /label "%ff" is not/,
       series: /match\[\] is missing/,
     };
     for (const [path, problem] of Object.entries(problems)) {
@@ -180,12 +198,13 @@ describe('/prometheus', () => {
     assert.equal(said.headers['content-type'], 'text/plain; version=0.0.4; charset=utf-8');
     const at = (NOW - 10) * 1000;
     assert.equal(
-      said.type === 'text' && said.text,
-      `# TYPE busy untyped
-busy{namespace="default",pod="web-0",instance="",job=""} 1 ${at}
+      said.type === 'stream' && (await textOf(said.stream)),
+      `busy{namespace="default",pod="web-0",instance="",job=""} 1 ${at}
 busy{namespace="bank",pod="safe-0",instance="",job=""} 2 ${at}
 `,
     );
+    const refused = await ask('GET', '/prometheus/federate?match[]=busy', undefined, as('carol'));
+    assert.equal(refused.type === 'stream' && (await textOf(refused.stream)), '');
   });
 
   it('is what Grafana takes for a Prometheus', async () => {

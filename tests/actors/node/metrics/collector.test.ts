@@ -55,7 +55,6 @@ describe('a turn of collecting', () => {
     assert.deepEqual(await newest('sent'), { web: 7, db: 8 });
     assert.deepEqual(await newest('up'), { web: 1, db: 1 });
     assert.deepEqual(await newest('load'), { own: 1 });
-    assert.equal(collector.description('load')?.type, 'gauge');
     isUp = false;
     await turn();
     assert.deepEqual(await newest('sent'), { web: 7 });

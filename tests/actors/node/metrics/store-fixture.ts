@@ -52,7 +52,7 @@ export function createStoreFixture(seed = 1) {
     apply: LeafFunction = 'samples',
   ): Promise<ReadonlyMap<string, readonly (readonly [number, number])[]>> => {
     const answers = createPeerAnswers({
-      parts: async () => store.parts(),
+      store: async () => store,
       description: () => undefined,
       clock,
     });

@@ -8,6 +8,7 @@ import type {
 } from 'kubernetes-types/autoscaling/v2.d.ts';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { UsageCollection } from '../../../../actors/objects/node-usage.ts';
+import { uidOfNamespace } from '../../../../actors/objects/namespace-uid.ts';
 import type { LeafQuestion, LeafSeries, LeafSource } from '../../../../actors/series/leaf.ts';
 import type { Target } from '../../../../actors/zone/replication/autoscaling/replica-proposal.ts';
 import { proposeReplicas } from '../../../../actors/zone/replication/autoscaling/replica-proposal.ts';
@@ -371,10 +372,17 @@ describe('replication/autoscaling', () => {
         await cluster.until('four pods', () => sizeOf(cluster) === 4, MINUTE_MS);
         assert.equal(said(cluster)[1], 'ScalingActive=True ValidMetricFound');
         const { leaf } = asked[0]!;
+        const uid = uidOfNamespace(cluster.eye().objects.view, 'default');
         assert.equal(leaf.apply, 'rate');
         assert.deepEqual(
           leaf.matchers.map(({ label, operator, value }) => `${label}${operator}${value}`),
-          ['__name__=sent_total', 'namespace=default', 'to=~a\\.b', 'x!='],
+          [
+            '__name__=sent_total',
+            'namespace=default',
+            `__namespace_uid__=${uid}`,
+            'to=~a\\.b',
+            'x!=',
+          ],
         );
       }
     });

@@ -48,6 +48,9 @@ const saying = (node: string, count = 1): PeerAnswers => ({
     ['job', 'same'],
   ],
   describe: async () => [{ name: 'up', type: 'gauge', help: node, unit: '' }],
+  newest: async function* () {
+    for (let at = 0; at < count; at += 1_000) yield `up{node="${node}"} 1\n`.repeat(1_000);
+  },
 });
 
 /** Nodes whose peers are as these say. */
@@ -143,6 +146,18 @@ describe('a question about series', () => {
     };
     const sources = zone({ a: { answers: saying('a') }, b: { answers: talkative } });
     await assert.rejects(sources.get('a')!.answer([question]), /more than 10000 series/);
+  });
+
+  it('for the newest values has no limit, and says in a comment who is missing', async () => {
+    const peers = ['a', 'b', 'c', 'd', 'e'].map(
+      (node) => [node, { answers: saying(node, 20_000) }] as const,
+    );
+    const sources = zone({ ...Object.fromEntries(peers), gone: { status: 'dead' } });
+    let text = '';
+    for await (const lines of sources.get('a')!.newest([[]])) text += lines;
+    const lines = text.trimEnd().split('\n');
+    assert.equal(lines.filter((line) => line.startsWith('up{')).length, 100_000);
+    assert.ok(lines.includes('# gone did not answer: it is dead'));
   });
 
   it('is missing an answer that breaks off', async () => {

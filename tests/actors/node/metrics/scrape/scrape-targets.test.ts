@@ -16,6 +16,7 @@ const pod = (annotations: Record<string, string>, ports: readonly object[] = [])
 function targets(objects: Objects, place: Partial<PodPlace> = {}) {
   const view = {
     kinds: () => ({ stored: (kind: string) => objects[kind] }),
+    get: () => ({ metadata: { uid: 'uid-of-shop' } }),
     list: (kind: KindId) => objects[kind] ?? [],
     podsOnNode: () => objects['Pod'] ?? [],
   } as unknown as Parameters<typeof scrapeTargets>[1];
@@ -84,6 +85,7 @@ describe('targets of scrapes', () => {
           selector,
           // No label of the pod, although every object in JavaScript has one.
           jobLabel: 'constructor',
+          namespaceSelector: { matchNames: [] },
           podMetricsEndpoints: [{ port: 'http', params: { a: ['b'] } }],
         }),
         monitor('elsewhere', { selector, podMetricsEndpoints: [{ port: 'http' }] }, 'bank'),

@@ -49,7 +49,7 @@ describe('the store of series', () => {
     const store = await open();
     const text = Array.from({ length: 10_001 }, (_, at) => `sent{n="${at}"} 1`).join('\n');
     await run(add(store, START_MS, { text }));
-    const parts = { parts: async () => store.parts(), description: () => undefined, clock };
+    const parts = { store: async () => store, description: () => undefined, clock };
     const { find } = createPeerAnswers(parts);
     const found = (only?: string) => run(find([[]], START_MS, START_MS, only));
     assert.deepEqual(await found('pod'), [['pod', 'web']]);
