@@ -11,7 +11,7 @@ export const NO_VALUE = -1.5e-323;
 
 /** How long a sample counts as the newest one. */
 export const LOOKBACK_MS = 300_000;
-/** How many series one question may touch, over all peers and leaves. */
+/** How many series may answer one question, over all peers and leaves. */
 export const SERIES_LIMIT = 10_000;
 /** How many values they may have together: series times steps, and single samples. */
 export const VALUES_LIMIT = 3_000_000;
@@ -63,6 +63,16 @@ export type RangeFunction =
   | 'double_exponential_smoothing'
   | 'integral';
 
+export const FOLDS = ['sum', 'count', 'min', 'max'] as const;
+
+/** An aggregation that each peer does for its own series. That is exact, since a stored series names its machine. */
+export interface Fold {
+  readonly by: (typeof FOLDS)[number];
+  readonly labels: readonly string[];
+  /** By all labels but those. */
+  readonly without: boolean;
+}
+
 /** What one peer can answer from its own samples. Plain data, for msgpackr. `offset` and `@` are in the steps already. */
 export interface Leaf {
   readonly matchers: readonly Matcher[];
@@ -70,6 +80,8 @@ export interface Leaf {
   readonly rangeMs: number;
   /** The numbers that the function takes besides the range, such as the quantile. */
   readonly numbers: readonly number[];
+  /** The answer then has one series for each group and metric: see `foldInto`. */
+  readonly fold?: Fold | undefined;
 }
 
 export interface LeafQuestion {

@@ -1,54 +1,25 @@
 // Aggregations: many series become one for each group, or a few of them are chosen.
 
-import { exactMean, ExactSum, exactVariance } from '../exact-sum.ts';
-import { chosenLabels, isNameLabel, labelsKey, withLabel, type Labels } from '../labels.ts';
-import { NO_VALUE, SERIES_LIMIT, VALUES_LIMIT } from '../leaf.ts';
+import { exactMean, exactVariance } from '../exact-sum.ts';
+import { groupsOf, isOfGroup, ofParts, presentAt } from '../groups.ts';
+import { chosenLabels, labelsKey, withLabel, type Labels } from '../labels.ts';
+import { FOLDS, NO_VALUE, SERIES_LIMIT, VALUES_LIMIT } from '../leaf.ts';
 import { plainText } from '../numbers.ts';
 import { QuestionError } from '../question-error.ts';
 import { quantileOf } from '../quantile.ts';
 import type { AggregationNode, Grouping } from '../syntax/expression.ts';
+import { planSelector } from './calls.ts';
 import { chosenRows, isChoice, requireNumbers } from './choices.ts';
 import type { Later } from './evaluation.ts';
 import type { Planner } from './planner.ts';
+import { isForPeers, planOverRange } from './ranges.ts';
 import { emptyValues, type Row } from './rows.ts';
-
-const groupLabels = (labels: Labels, { labels: named, without }: Grouping): Labels =>
-  chosenLabels(labels, (name) =>
-    without ? !named.includes(name) && !isNameLabel(name) : named.includes(name),
-  );
-
-interface Group {
-  readonly labels: Labels;
-  readonly rows: Row[];
-}
-
-function groupsOf(rows: readonly Row[], grouping: Grouping): readonly Group[] {
-  const groups = new Map<string, Group>();
-  for (const row of rows) {
-    const labels = groupLabels(row.labels, grouping);
-    const key = labelsKey(labels);
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, { labels, rows: [row] });
-    else group.rows.push(row);
-  }
-  return [...groups.values()];
-}
-
-/** NaN counts only where there is nothing else. */
-const extreme = (values: Float64Array, better: (a: number, b: number) => boolean): number =>
-  values.reduce((best, value) => (better(value, best) || Number.isNaN(best) ? value : best));
 
 /** From the values of a group at one step, of which there is at least one, to a single one. */
 const reductions: Readonly<Record<string, (values: Float64Array, parameter: number) => number>> = {
-  sum: (values) => {
-    const sum = new ExactSum();
-    for (const value of values) sum.add(value);
-    return sum.value;
-  },
+  ...ofParts,
   avg: (values) => exactMean(values.length, (index) => values[index]!),
   count: (values) => values.length,
-  min: (values) => extreme(values, (a, b) => a < b),
-  max: (values) => extreme(values, (a, b) => a > b),
   group: () => 1,
   stddev: (values) => Math.sqrt(exactVariance(values.length, (index) => values[index]!)),
   stdvar: (values) => exactVariance(values.length, (index) => values[index]!),
@@ -57,20 +28,17 @@ const reductions: Readonly<Record<string, (values: Float64Array, parameter: numb
 
 async function reduced(
   { evaluation, count }: Planner,
-  { labels, rows }: Group,
+  labels: Labels,
+  rows: readonly Row[],
   reduce: (values: Float64Array, step: number) => number,
 ): Promise<Row> {
   const values = emptyValues(count);
-  const present = new Float64Array(rows.length);
+  const room = new Float64Array(rows.length);
   for (let step = 0; step < count; step++) {
     const rest = evaluation.spend(rows.length);
     if (rest !== undefined) await rest;
-    let size = 0;
-    for (const row of rows) {
-      const value = row.values[step]!;
-      if (value !== NO_VALUE) present[size++] = value;
-    }
-    if (size > 0) values[step] = reduce(present.subarray(0, size), step);
+    const present = presentAt(rows, step, room);
+    if (present.length > 0) values[step] = reduce(present, step);
   }
   return { labels, values, nameless: rows.some(({ nameless }) => nameless) };
 }
@@ -95,7 +63,8 @@ async function countedValues(
       if (value === NO_VALUE) continue;
       const rest = evaluation.spend(LABEL_WORK);
       if (rest !== undefined) await rest;
-      const labels = groupLabels(withLabel(row.labels, label, plainText(value)), grouping);
+      const withValue = withLabel(row.labels, label, plainText(value));
+      const labels = chosenLabels(withValue, (name) => isOfGroup(name, grouping));
       const key = labelsKey(labels);
       const known = counts.get(key) ?? { labels, values: emptyValues(count), nameless: false };
       counts.set(key, known);
@@ -110,10 +79,23 @@ async function countedValues(
   return [...counts.values()];
 }
 
+/** Where the peers can aggregate their own series, only their results are left to put together. */
+function planFolded(planner: Planner, { name, grouping, inner }: AggregationNode) {
+  const by = FOLDS.find((one) => one === name);
+  if (by === undefined) return undefined;
+  const fold = { by, ...grouping };
+  const reduce = ofParts[by];
+  if (inner.kind === 'selector')
+    return { rows: planSelector(planner, inner, 'newest', fold), reduce };
+  if (inner.kind !== 'call' || !isForPeers(inner)) return undefined;
+  return { rows: planOverRange(planner, inner, fold), reduce };
+}
+
 export function planAggregation(planner: Planner, node: AggregationNode): Later<readonly Row[]> {
   const { evaluation } = planner;
   const { name, grouping, parameter } = node;
-  const inner = planner.vector(node.inner);
+  const folded = planFolded(planner, node);
+  const inner = folded?.rows ?? planner.vector(node.inner);
   if (parameter?.kind === 'string') {
     return async () => {
       const rows = await inner();
@@ -124,7 +106,7 @@ export function planAggregation(planner: Planner, node: AggregationNode): Later<
   return async () => {
     const given = await numbers?.();
     if (given !== undefined && isChoice(name)) requireNumbers(name, given);
-    const groups = groupsOf(await inner(), grouping);
+    const groups = [...groupsOf(await inner(), (label) => isOfGroup(label, grouping)).values()];
     if (isChoice(name)) {
       const chosen: Row[] = [];
       for (const { rows } of groups)
@@ -137,12 +119,12 @@ export function planAggregation(planner: Planner, node: AggregationNode): Later<
         evaluation.warn(node.at, `a quantile lies between 0 and 1, and this is ${wrong}`);
       }
     }
-    const reduce = reductions[name]!;
+    const reduce: (typeof reductions)[string] = folded?.reduce ?? reductions[name]!;
     const results: Row[] = [];
-    for (const group of groups) {
+    for (const { labels, rows } of groups) {
       const reduceAt = (values: Float64Array, step: number): number =>
         reduce(values, given?.[step] ?? NaN);
-      results.push(await reduced(planner, group, reduceAt));
+      results.push(await reduced(planner, labels, rows, reduceAt));
     }
     return results;
   };

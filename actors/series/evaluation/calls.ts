@@ -4,6 +4,7 @@ import { isNameLabel, labelsOf, type Labels } from '../labels.ts';
 import { NO_VALUE } from '../leaf.ts';
 import type { CallNode, Expression } from '../syntax/expression.ts';
 import { boundFunctions, valueFunctionOf } from './elementwise.ts';
+import type { Fold } from '../leaf.ts';
 import type { Later } from './evaluation.ts';
 import { planHistogram } from './histograms.ts';
 import { planLabelFunction } from './label-functions.ts';
@@ -57,10 +58,11 @@ export function planSelector(
   planner: Planner,
   { matchers, moment }: Expression & { kind: 'selector' },
   apply: 'newest' | 'newest_time' = 'newest',
+  fold?: Fold,
 ): Later<readonly Row[]> {
   const { evaluation, count } = planner;
   const steps = stepsOf(planner, moment);
-  const leaf = { matchers, apply, rangeMs: evaluation.lookbackMs, numbers: [] };
+  const leaf = { matchers, apply, rangeMs: evaluation.lookbackMs, numbers: [], fold };
   const answer = evaluation.ask(leaf, steps);
   return async () =>
     (await answer()).map(({ labels, values }) => ({

@@ -96,10 +96,15 @@ export class Evaluation {
       this.#questions.set(key, question);
       return key;
     });
-    return () => this.#joined(keys.flatMap((key) => this.#answers.get(key)!));
+    return async () => {
+      const answers = keys.flatMap((key) => this.#answers.get(key)!);
+      // Each peer's result for a group counts, although all have the same labels.
+      const series = leaf.fold === undefined ? await this.#joined(answers) : answers;
+      return series.toSorted((a, b) => compareLabels(a.labels, b.labels));
+    };
   }
 
-  /** Each series once, by the order of their labels. */
+  /** Each series once. */
   async #joined(answers: readonly LeafSeries[]): Promise<readonly LeafSeries[]> {
     const known = new Map<string, LeafSeries[]>();
     await this.each(answers, SERIES_WORK, (series) => {
@@ -108,8 +113,7 @@ export class Evaluation {
       if (same === undefined) known.set(key, [series]);
       else same.push(series);
     });
-    const joined = await this.each([...known.values()], SERIES_WORK, joinedAnswers);
-    return joined.sort((a, b) => compareLabels(a.labels, b.labels));
+    return this.each([...known.values()], SERIES_WORK, joinedAnswers);
   }
 
   async answer(source: Pick<LeafSource, 'answer'>): Promise<Missing> {

@@ -3,6 +3,7 @@
 import { labelValue, METRIC_NAME } from '../labels.ts';
 import {
   NO_VALUE,
+  type Fold,
   type LeafFunction,
   type RangeFunction,
   type Samples,
@@ -141,18 +142,18 @@ function planHere(planner: Planner, node: CallNode, range: RangeNode): Later<rea
   };
 }
 
-/** A call that a leaf can answer: a selector, and numbers that are the same at each step. */
 function planThere(
   planner: Planner,
   node: CallNode,
   range: SelectorNode,
   numbers: readonly number[],
+  fold: Fold | undefined,
 ) {
   const steps = stepsOf(planner, range.moment);
   const { matchers, rangeMs } = range;
   checkNumbers(planner, node, numbers);
   const answer = planner.evaluation.ask(
-    { matchers, apply: node.name as LeafFunction, rangeMs, numbers },
+    { matchers, apply: node.name as LeafFunction, rangeMs, numbers, fold },
     steps,
   );
   return async (): Promise<readonly Row[]> => {
@@ -166,13 +167,23 @@ function planThere(
   };
 }
 
-export function planOverRange(planner: Planner, node: CallNode): Later<readonly Row[]> {
+/** A call that a leaf can answer: of a selector, and of numbers that are the same at each step. */
+export function isForPeers({ name, arguments: given }: CallNode): boolean {
+  const range = given.find(isRange);
+  if (range?.kind !== 'selector' || !Object.hasOwn(rangeFunctions, name)) return false;
+  if (name === 'predict_linear' && range.moment.fixed !== undefined) return false;
+  return given.every((one) => one === range || one.kind === 'number');
+}
+
+/** `fold` only for a call that `isForPeers`. */
+export function planOverRange(
+  planner: Planner,
+  node: CallNode,
+  fold?: Fold,
+): Later<readonly Row[]> {
   const range = node.arguments.find(isRange)!;
-  const others = node.arguments.filter((one) => one !== range);
-  const numbers = others.flatMap((one) => (one.kind === 'number' ? [one.value] : []));
-  const isSettled = numbers.length === others.length;
-  if (range.kind !== 'selector' || !isSettled) return planHere(planner, node, range);
-  if (node.name !== 'predict_linear') return planThere(planner, node, range, numbers);
-  if (range.moment.fixed !== undefined) return planHere(planner, node, range);
-  return planThere(planner, node, range, [numbers[0]! + range.moment.offsetMs / 1000]);
+  if (range.kind !== 'selector' || !isForPeers(node)) return planHere(planner, node, range);
+  const numbers = node.arguments.flatMap((one) => (one.kind === 'number' ? [one.value] : []));
+  if (node.name !== 'predict_linear') return planThere(planner, node, range, numbers, fold);
+  return planThere(planner, node, range, [numbers[0]! + range.moment.offsetMs / 1000], fold);
 }

@@ -1,5 +1,6 @@
 // Series in memory, for tests: the smallest store that answers questions.
 
+import { foldInto } from '../../../actors/series/groups.ts';
 import { labelsOf, labelsKey, shownLabels, type Labels } from '../../../actors/series/labels.ts';
 import { answerLeaf } from '../../../actors/series/leaf-answer.ts';
 import {
@@ -7,6 +8,7 @@ import {
   SERIES_LIMIT,
   stepCount,
   VALUES_LIMIT,
+  type LeafSeries,
   type LeafSource,
   type MetricDescription,
   type StoredSeries,
@@ -55,7 +57,11 @@ export class MemorySource implements LeafSource {
       const chosen = this.#chosen([leaf.matchers]);
       if (chosen.length * stepCount(steps) > VALUES_LIMIT)
         throw new QuestionError('too many values');
-      return answerLeaf(leaf, steps, chosen);
+      const answered = answerLeaf(leaf, steps, chosen);
+      if (leaf.fold === undefined) return answered;
+      const groups = new Map<string, LeafSeries>();
+      foldInto(groups, leaf.fold, answered);
+      return [...groups.values()];
     });
     return { series: answers, missing: this.missing };
   };

@@ -1,6 +1,7 @@
 // What this peer answers about its own series.
 
 import type { Clock } from '../../../../runtime/index.ts';
+import { foldInto } from '../../../series/groups.ts';
 import { LOOKBACK_MS, SERIES_LIMIT, stepCount, VALUES_LIMIT } from '../../../series/leaf.ts';
 import type { LeafQuestion, LeafSeries, MetricDescription } from '../../../series/leaf.ts';
 import { chosenLabels, labelsKey, labelValue, METRIC_NAME } from '../../../series/labels.ts';
@@ -12,6 +13,9 @@ import type { SeriesStore } from '../store/series-store.ts';
 import { answerInTurns } from './answer-in-turns.ts';
 import { newestLines } from './newest-lines.ts';
 import { findSeries, storedSeries } from './stored-series.ts';
+
+/** How many values are worked out for one leaf, where they are not sent: a few seconds of work. */
+const FOLDED_LIMIT = 30_000_000;
 
 export interface PeerAnswers {
   /** A few series at a time. Throws a `QuestionError` if there are too many. */
@@ -39,10 +43,15 @@ export const tooManySeries = (): QuestionError =>
     `more than ${SERIES_LIMIT} series answer this: name more labels, such as a namespace`,
   );
 
-export const tooManyValues = (): QuestionError =>
+export const tooManyValues = (limit = VALUES_LIMIT): QuestionError =>
   new QuestionError(
-    `more than ${VALUES_LIMIT} values answer this: ask for a shorter time, longer steps or fewer series`,
+    `more than ${limit} values answer this: ask for a shorter time, longer steps or fewer series`,
   );
+
+function requireRoom(series: number, values: number): void {
+  if (series > SERIES_LIMIT) throw tooManySeries();
+  if (values > VALUES_LIMIT) throw tooManyValues();
+}
 
 /** What `only` of `LeafSource.find` leaves. */
 function wantedOf(labels: Labels, only: string | undefined): Labels {
@@ -56,7 +65,11 @@ export function createPeerAnswers({ store, description, clock }: AnswerParts): P
   const find: PeerAnswers['find'] = async (selectors, fromMs, untilMs, only) => {
     const known = new Map<string, Labels>();
     for (const matchers of selectors) {
-      for (const { labels } of await findSeries(await parts(), { matchers, fromMs, untilMs })) {
+      for (const { labels } of await findSeries(
+        await parts(),
+        { matchers, fromMs, untilMs },
+        clock,
+      )) {
         const wanted = wantedOf(labels, only);
         known.set(labelsKey(wanted), wanted);
       }
@@ -71,7 +84,7 @@ export function createPeerAnswers({ store, description, clock }: AnswerParts): P
       const known = new Map<string, MetricDescription>();
       for (const matchers of selectors) {
         const wanted = { matchers, fromMs: untilMs - LOOKBACK_MS, untilMs };
-        for (const { labels, pieces } of await findSeries(await parts(), wanted)) {
+        for (const { labels, pieces } of await findSeries(await parts(), wanted, clock)) {
           const found = description(labelValue(labels, METRIC_NAME), pieces.at(-1)!.series.table);
           if (found !== undefined) known.set(found.name, found);
         }
@@ -82,19 +95,28 @@ export function createPeerAnswers({ store, description, clock }: AnswerParts): P
       yield* newestLines((await store()).newest(), selectors, clock);
     },
     answer: async function* ({ leaf, steps }) {
-      const found = await findSeries(await parts(), {
-        matchers: leaf.matchers,
-        fromMs: steps.startMs - Math.max(leaf.rangeMs, LOOKBACK_MS),
-        untilMs: steps.endMs,
-        apply: leaf.apply,
-      });
-      if (found.length > SERIES_LIMIT) throw tooManySeries();
-      if (leaf.apply !== 'samples' && found.length * stepCount(steps) > VALUES_LIMIT) {
-        throw tooManyValues();
+      const found = await findSeries(
+        await parts(),
+        {
+          matchers: leaf.matchers,
+          fromMs: steps.startMs - Math.max(leaf.rangeMs, LOOKBACK_MS),
+          untilMs: steps.endMs,
+          apply: leaf.apply,
+        },
+        clock,
+      );
+      const { fold, apply } = leaf;
+      const count = apply === 'samples' ? 0 : stepCount(steps);
+      if (fold === undefined) requireRoom(found.length, found.length * count);
+      else if (found.length * count > FOLDED_LIMIT) throw tooManyValues(FOLDED_LIMIT);
+      const groups = new Map<string, LeafSeries>();
+      for await (const stored of storedSeries(found, count, clock)) {
+        const series = await answerInTurns(leaf, steps, stored, clock);
+        if (fold === undefined) yield series;
+        else foldInto(groups, fold, series);
+        requireRoom(groups.size, groups.size * count);
       }
-      for await (const stored of storedSeries(found, clock)) {
-        yield await answerInTurns(leaf, steps, stored, clock);
-      }
+      if (groups.size > 0) yield [...groups.values()];
     },
   };
 }

@@ -3,6 +3,7 @@
 //   asker: a question --> answers, a few series at a time --> `end`, or `refused` with what the asker can do
 
 import { z } from 'zod';
+import { FOLDS } from '../../../series/leaf.ts';
 import type { LeafFunction, LeafSeries } from '../../../series/leaf.ts';
 import { rangeFunctions } from '../../../series/range-functions.ts';
 
@@ -25,6 +26,9 @@ const leafQuestion = z.object({
     apply: z.custom<LeafFunction>(isKnown, 'this function is not known here'),
     rangeMs: time.nonnegative(),
     numbers: z.array(z.number().or(z.nan())),
+    fold: z
+      .object({ by: z.enum(FOLDS), labels: z.array(z.string()).readonly(), without: z.boolean() })
+      .optional(),
   }),
   steps: z.object({ startMs: time, endMs: time, stepMs: time.nonnegative() }),
 });

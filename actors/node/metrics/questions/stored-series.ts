@@ -20,6 +20,8 @@ import { readValues } from '../store/value-columns.ts';
 const SAMPLES_LIMIT = 20_000_000;
 /** How many are read without a pause. */
 const BATCH_SAMPLES = 50_000;
+/** The labels of so many series are read without a pause. */
+const BATCH_SERIES = 1_000;
 /** Two steps of an outline. */
 const OUTLINE_LOOKBACK_MS = 2 * OUTLINE_STEP_MS;
 
@@ -72,6 +74,7 @@ function partsFor(parts: readonly SeriesPart[], fromMs: number, untilMs: number)
 export async function findSeries(
   parts: readonly SeriesPart[],
   { matchers, fromMs, untilMs, apply = 'newest' }: Wanted,
+  clock: Clock,
 ): Promise<readonly FoundSeries[]> {
   const fits = labelsTest(matchers);
   const fitsName = nameTest(matchers);
@@ -90,7 +93,8 @@ export async function findSeries(
   for (const part of chosen) {
     const { times, series } = await part.find(fitsName);
     const tableKeys = new Map<unknown, string>();
-    for (const one of series) {
+    for (const [at, one] of series.entries()) {
+      if ((at + 1) % BATCH_SERIES === 0) await wait(clock, 0);
       const tableKey = tableKeys.get(one.table) ?? labelsKey(one.table.labels);
       tableKeys.set(one.table, tableKey);
       const labels = labelsOf(one, tableKey);
@@ -115,6 +119,7 @@ const samplesIn = ({ pieces }: FoundSeries): number =>
 /** In groups that are short work each. What follows each of them is done before the next is read. */
 export async function* storedSeries(
   found: readonly FoundSeries[],
+  steps: number,
   clock: Clock,
 ): AsyncGenerator<readonly StoredSeries[]> {
   const total = found.reduce((sum, series) => sum + samplesIn(series), 0);
@@ -126,7 +131,7 @@ export async function* storedSeries(
   for (let first = 0; first < found.length;) {
     let next = first;
     for (let samples = 0; next < found.length; next++) {
-      samples += samplesIn(found[next]!);
+      samples += Math.max(samplesIn(found[next]!), steps, BATCH_SAMPLES / BATCH_SERIES);
       if (next > first && samples > BATCH_SAMPLES) break;
     }
     yield await readBatch(found.slice(first, next));
