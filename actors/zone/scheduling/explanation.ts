@@ -138,13 +138,19 @@ function selectorRemedy({ demand }: PendingPod, { seat }: Verdict): string {
     : 'none of the terms of its required node affinity matches';
 }
 
+/** Rounded down to a unit that people read: machines have odd amounts, such as 24316644Ki. */
+function roundBytes(bytes: number): number {
+  const unit = [2 ** 30, 2 ** 20].find((one) => bytes >= 10 * one) ?? 1;
+  return bytes - (bytes % unit);
+}
+
 function roomRemedy({ demand }: PendingPod, { seat, reason }: Verdict): string {
   const name = (reason ?? '').replace('Insufficient ', '');
   const { cpuMillis, memoryBytes, storageBytes = 0, others = {} } = demand.allocation;
   const amounts: Readonly<Record<string, readonly [number, number, (amount: number) => string]>> = {
     cpu: [cpuMillis, seat.cpuMillis, millisQuantity],
-    memory: [memoryBytes, seat.memoryBytes, bytesQuantity],
-    'ephemeral-storage': [storageBytes, seat.storageBytes, bytesQuantity],
+    memory: [memoryBytes, roundBytes(seat.memoryBytes), bytesQuantity],
+    'ephemeral-storage': [storageBytes, roundBytes(seat.storageBytes), bytesQuantity],
   };
   const [wanted, left, text] = amounts[name] ?? [others[name] ?? 0, seat.leftOf(name), String];
   return `it asks for ${text(wanted)}, and ${left > 0 ? text(left) : 'nothing'} is free`;
