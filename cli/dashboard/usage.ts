@@ -45,7 +45,10 @@ export function usagePaths(nowMs: number): readonly [cpu: string, memory: string
   return [path(CPU), path(MEMORY)];
 }
 
-const cores = (value: number): string => `${value < 0.1 ? value.toFixed(3) : value.toFixed(2)} CPU`;
+function cores(value: number): string {
+  if (value < 0.001) return '0 CPU';
+  return `${value.toFixed(value < 0.1 ? 3 : 2)} CPU`;
+}
 
 function bytes(value: number): string {
   const isLarge = value >= 1e9;
@@ -88,8 +91,10 @@ export const usageOf = (workload: Workload, cpu: PodValues, memory: PodValues): 
 
 /** A line from left to right for an SVG, whose lower edge is nothing. */
 export function pathOf(points: readonly number[], width: number, height: number): string {
+  // A single point would draw nothing.
+  if (points.length === 1) return pathOf([...points, ...points], width, height);
   const most = Math.max(...points) || 1;
-  const step = width / Math.max(1, points.length - 1);
+  const step = width / (points.length - 1);
   const places = points.map(
     (value, at) => `${(at * step).toFixed(1)} ${(height * (1 - value / most)).toFixed(1)}`,
   );

@@ -27,9 +27,9 @@ addEventListener('hashchange', () => {
 });
 
 const PAGES = [
-  { pages: ['now'], href: '#/', name: 'Now' },
-  { pages: ['workloads', 'workload'], href: '#/workloads', name: 'Workloads' },
-  { pages: ['logs'], href: '#/logs', name: 'Logs' },
+  { pages: ['now'], href: '#/', title: 'Now' },
+  { pages: ['workloads', 'workload'], href: '#/workloads', title: 'Workloads' },
+  { pages: ['logs'], href: '#/logs', title: 'Logs' },
 ] as const;
 
 function Page({ cluster }: { cluster: Cluster }): VNode {
@@ -59,6 +59,7 @@ function Page({ cluster }: { cluster: Cluster }): VNode {
 
 function Frame({ cluster }: { cluster: Cluster }): VNode {
   const { sentence } = cluster.verdict.value;
+  const { name } = cluster.person;
   const isLost = cluster.state.value === 'lost';
   useEffect(() => {
     document.title = cluster.isKnown.value ? `${sentence} · Skein` : 'Skein';
@@ -70,7 +71,7 @@ function Frame({ cluster }: { cluster: Cluster }): VNode {
           <Geese /> skein
         </a>
         <nav aria-label="Pages">
-          {PAGES.map(({ pages, href, name }, at) => {
+          {PAGES.map(({ pages, href, title }, at) => {
             const isShown = pages.some((page) => page === route.value.page);
             return (
               <a
@@ -79,13 +80,13 @@ function Frame({ cluster }: { cluster: Cluster }): VNode {
                 aria-keyshortcuts={String(at + 1)}
                 {...(isShown && { 'aria-current': 'page' })}
               >
-                {name}
+                {title}
               </a>
             );
           })}
         </nav>
         <p class="person">
-          {cluster.person.name}
+          <span title={name}>{name.replace(/^system:serviceaccount:[^:]+:/, '')}</span>
           {!isLocal && token.value !== '' && (
             <button type="button" onClick={() => keepToken('')}>
               Sign out

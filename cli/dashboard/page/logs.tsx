@@ -113,7 +113,7 @@ export function LogsPage({ typed, since }: { typed: string; since: string }): VN
   const box = useNewest(lines);
   const state = isSearching ? 'Searching…' : plural(lines.length, 'line');
   return (
-    <section>
+    <section class="logs">
       <Heading>Logs</Heading>
       <search class="search">
         <input

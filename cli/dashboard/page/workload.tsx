@@ -99,7 +99,8 @@ export function WorkloadPage({ cluster, id }: { cluster: Cluster; id: string }):
           <Heading>{name}</Heading>
         </div>
         <p>
-          {kind}, {word === 'ready' ? 'well' : word}: {ready} of {wanted} ready
+          {kind}, {word === 'ready' ? 'well' : word}
+          {word !== 'done' && `: ${ready} of ${wanted} ready`}
           {renewed !== undefined && `, ${renewed} of the newest version`}.{' '}
           <code>{images.join(', ')}</code>
         </p>

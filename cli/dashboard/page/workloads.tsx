@@ -30,9 +30,7 @@ function Row({ workload, usage }: { workload: Workload; usage: Usage }): VNode {
       <td class="state">
         <HealthMark of={wanted === 0 ? 'off' : health} isSaid /> {word}
       </td>
-      <td class="number">
-        {ready} of {wanted}
-      </td>
+      <td class="number">{word === 'done' ? '' : `${ready} of ${wanted}`}</td>
       <UsageCell usage={usage} />
       <td class="kind">{kind}</td>
       <td class="image" title={images.join(', ')}>

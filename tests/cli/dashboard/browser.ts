@@ -67,10 +67,17 @@ export async function assertAccessible(page: Page): Promise<void> {
   assert.deepEqual(found, []);
 }
 
-/** Fails where something is wider than the window. */
+/** Fails where something is wider than the window, or a word of the frame is broken. */
 export async function assertFits(page: Page): Promise<void> {
   const [wide, window] = await page.evaluate<readonly [number, number]>(
     '[document.documentElement.scrollWidth, document.documentElement.clientWidth]',
   );
   assert.ok(wide <= window, `the page is ${wide} wide in a window of ${window}`);
+  const broken = await page.evaluate<readonly string[]>(`
+    [...document.querySelectorAll('header a, header button')].filter(({ lastChild }) => {
+      const range = new Range();
+      range.selectNode(lastChild);
+      return new Set([...range.getClientRects()].map(({ top }) => top)).size > 1;
+    }).map(({ textContent }) => textContent)`);
+  assert.deepEqual(broken, []);
 }

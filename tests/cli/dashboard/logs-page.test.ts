@@ -1,6 +1,6 @@
 // The page Logs in a real browser: a question in the address, its lines, and those that come later.
 
-import { deepEqual, equal } from 'node:assert/strict';
+import { deepEqual, equal, ok } from 'node:assert/strict';
 import type { Browser } from 'playwright-core';
 import type { LogLine } from '../../../cli/dashboard/log-search.ts';
 import { ADMIN_TOKEN } from '../../actors/api/gateway-fixture.ts';
@@ -54,6 +54,17 @@ describe('the page Logs', function () {
     await assertFits(page);
     cluster.told.lines = [...cluster.told.lines, line(1, 'timeout once more')];
     await page.getByText('timeout once more').waitFor();
+    await page.context().close();
+  });
+
+  it('has the end of many lines in the window, above the buttons of a phone', async () => {
+    cluster.told.lines = Array.from({ length: 99 }, (_, at) => line(100 - at, `line ${at}`));
+    const { page } = await openPage(browser, cluster.nowMs, { viewport: PHONE });
+    await signIn(page, cluster.server, ADMIN_TOKEN, '#/logs');
+    await page.getByText('99 lines').waitFor();
+    const lines = (await page.locator('.log').boundingBox())!;
+    const buttons = (await page.getByRole('navigation').boundingBox())!;
+    ok(lines.y + lines.height <= buttons.y, JSON.stringify({ lines, buttons }));
     await page.context().close();
   });
 });

@@ -34,7 +34,7 @@ describe('what a workload used', () => {
 
   it('is drawn from nothing to the most', () => {
     assert.equal(pathOf([0, 1, 2], 10, 8), 'M0.0 8.0L5.0 4.0L10.0 0.0');
-    assert.equal(pathOf([0], 10, 8), 'M0.0 8.0');
+    assert.equal(pathOf([0], 10, 8), 'M0.0 8.0L10.0 8.0');
   });
 
   it('is asked for the same moments within two minutes', () => {
