@@ -1,80 +1,71 @@
-// The single executable beside the program in its folder: how large it is, how soon it answers, and how soon a peer is ready.
+// How soon the program answers, and how soon peers are ready: the first of a zone, one that joins three, and a crowd
+// that joins at once.
 //
-// node scripts/package.mjs x64 && node dist/tests/bench/start.bench.js [rounds]
+//   node dist/tests/bench/start.bench.js [--rounds 5] [--crowd 30] [--beside FILE]...
+//
+// --beside measures another build in turn with this one: its dist/program/skein.js, or a single executable.
+// --crowd 0 leaves the crowd out.
 
-import { readdirSync, statSync } from 'node:fs';
-import { join, resolve } from 'node:path';
-import { performance } from 'node:perf_hooks';
-import { run, temporaryDirectory } from '../e2e/cluster.ts';
-import { startSpoken } from '../e2e/spoken-program.ts';
+import { loadavg } from 'node:os';
+import { setTimeout as delay } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+import { run } from '../e2e/cluster.ts';
 import { PROGRAM } from '../program.ts';
-import { somePorts } from '../some-ports.ts';
+import { median } from './consensus/contender.ts';
+import { commandOf, inLoopbackZone } from './peers/loopback-zone.ts';
 
-const rounds = Number(process.argv[2] ?? 10);
-const executable = resolve('dist/release/skein-linux-x64');
+const { values: options } = parseArgs({
+  options: {
+    rounds: { type: 'string', default: '5' },
+    crowd: { type: 'string', default: '30' },
+    beside: { type: 'string', multiple: true, default: [] },
+  },
+});
+const rounds = Math.max(1, Number(options.rounds));
+const crowd = Number(options.crowd);
 
-const programs: Readonly<Record<string, readonly string[]>> = {
-  folder: [process.execPath, PROGRAM],
-  executable: [executable],
-};
+/** Those that are there finish what follows their own start. */
+const SETTLE_MS = 2_000;
 
-const median = (values: readonly number[]): number =>
-  Math.round([...values].sort((a, b) => a - b)[Math.floor(values.length / 2)]!);
+type Figures = Readonly<Record<string, number>>;
 
-/** Until a new peer, the first of its zone, says that it is ready. */
-async function readyMs([command = '', ...first]: readonly string[]): Promise<number> {
-  const { path, remove } = temporaryDirectory();
-  const [mesh, api] = await somePorts(2);
-  const ports = [`--mesh-listen=127.0.0.1:${mesh}`, `--api-listen=127.0.0.1:${api}`];
-  const beganMs = performance.now();
-  const peer = startSpoken(path, command, [...first, 'up', '--data=data', ...ports]);
-  await peer.says(/^ready /m);
-  const tookMs = performance.now() - beganMs;
-  peer.child.kill('SIGTERM');
-  await peer.exited;
-  remove();
-  return tookMs;
-}
-
-async function versionMs([command = '', ...first]: readonly string[]): Promise<number> {
+async function oneRound(program: string): Promise<Figures> {
+  const [command, ...first] = commandOf(program);
   const beganMs = performance.now();
   await run(command, [...first, '--version']);
-  return performance.now() - beganMs;
+  const versionMs = performance.now() - beganMs;
+  return inLoopbackZone(program, 4, async ({ founder, join }) => {
+    await join(2);
+    await delay(SETTLE_MS);
+    const { readyMs: joinMs, cpuMs: joinCpuMs } = (await join(1))[0]!;
+    return { versionMs, upMs: founder.readyMs, upCpuMs: founder.cpuMs, joinMs, joinCpuMs };
+  });
 }
 
-const measured = Object.entries(programs).map(([name, words]) => ({
-  name,
-  words,
-  ready: [] as number[],
-  version: [] as number[],
-}));
+const crowdOf = (program: string): Promise<Figures> =>
+  inLoopbackZone(program, 1 + crowd, async ({ join }) => {
+    await delay(SETTLE_MS);
+    const beganMs = performance.now();
+    const all = await join(crowd);
+    return {
+      crowdMs: Math.round(performance.now() - beganMs),
+      crowdCpuEachMs: Math.round(median(all.map(({ cpuMs }) => cpuMs))),
+    };
+  });
+
+const mediansOf = (all: readonly Figures[]): Figures =>
+  Object.fromEntries(
+    Object.keys(all[0]!).map((name) => [name, Math.round(median(all.map((one) => one[name]!)))]),
+  );
+
+const loadBefore = loadavg()[0];
+const measured = [PROGRAM, ...options.beside].map((program) => ({ program, all: [] as Figures[] }));
 for (let round = 0; round < rounds; round++) {
-  for (const { words, ready, version } of measured) {
-    version.push(await versionMs(words));
-    ready.push(await readyMs(words));
-  }
+  for (const { program, all } of measured) all.push(await oneRound(program));
 }
-
-const folder = resolve('dist/program');
-const sizes: Readonly<Record<string, number>> = {
-  folder: readdirSync(folder)
-    .filter((name) => !name.endsWith('.map'))
-    .reduce((sum, name) => sum + statSync(join(folder, name)).size, 0),
-  executable: statSync(executable).size,
-};
-console.log(
-  JSON.stringify({
-    bench: 'start',
-    rounds,
-    ...Object.fromEntries(
-      measured.map(({ name, ready, version }) => [
-        name,
-        {
-          megabytes: Math.round(sizes[name]! / 1e5) / 10,
-          versionMs: median(version),
-          readyMs: median(ready),
-        },
-      ]),
-    ),
-  }),
-);
+const figures: Record<string, Figures> = {};
+for (const { program, all } of measured) {
+  const name = program === PROGRAM ? 'skein' : program;
+  figures[name] = { ...mediansOf(all), ...(crowd > 0 && (await crowdOf(program))) };
+}
+console.log(JSON.stringify({ bench: 'start', rounds, crowd, loadBefore, ...figures }));

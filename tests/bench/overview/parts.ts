@@ -94,6 +94,21 @@ const serviceRows = (told: Told): readonly Row[] => [
   },
 ];
 
+const startRows = (told: Told): readonly Row[] =>
+  (
+    [
+      ['upMs', 'skein up, until ready'],
+      ['joinMs', 'skein join, until ready'],
+      ['crowdMs', '30 peers join at once, until all are ready'],
+    ] as const
+  ).map(([name, what]) => ({
+    what,
+    unit: 'ms',
+    skein: own(told, 'skein', name),
+    rival: undefined,
+    against: '',
+  }));
+
 /** All together take a quarter of an hour on two cores, once the rivals are built. */
 export const PARTS: readonly Part[] = [
   { name: 'consensus', words: [], rows: logRows },
@@ -134,6 +149,7 @@ export const PARTS: readonly Part[] = [
       ];
     },
   },
+  { name: 'start', words: ['--rounds', '3', '--crowd', '30'], rows: startRows },
   {
     name: 'idle',
     words: ['--peers', '3', '--settle-seconds', '60', '--seconds', '30'],
