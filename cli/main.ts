@@ -1,4 +1,3 @@
-#!/usr/bin/env node
 // The program `skein`: connects the command line to this process.
 
 import { exitWith, processTerminal } from './process-terminal.ts';

@@ -1,5 +1,6 @@
 // Puts the program `skein` together from what was compiled: hundreds of small modules take a peer more time to load than all else that it does until it is ready.
-import { copyFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
@@ -36,28 +37,106 @@ const shape = {
   metafile: true,
 };
 
-/** Some packages still ask for `require`. */
-const banner = {
-  js: "import { createRequire as requireFrom } from 'node:module'; const require = requireFrom(import.meta.url);",
+/** Large, and needed by few commands or late. Each is a script of its own, which is loaded at its first use. */
+const LIBRARIES = {
+  '@grpc/grpc-js': 'grpc',
+  '@peculiar/x509': 'x509',
+  nodemailer: 'nodemailer',
+  pako: 'pako',
+  'parse5-html-rewriting-stream': 'parse5',
+  re2js: 're2js',
+  'tar-fs': 'tar',
+  ws: 'ws',
+  yaml: 'yaml',
+};
+const librariesApart = {
+  name: 'libraries-apart',
+  setup: ({ onResolve }) => {
+    const filter = new RegExp(`^(${Object.keys(LIBRARIES).join('|')})$`);
+    onResolve({ filter }, ({ path }) => ({ path: `script:${LIBRARIES[path]}`, external: true }));
+  },
 };
 
-rmSync(outdir, { recursive: true, force: true });
-const { metafile } = await build({
-  ...shape,
-  entryPoints: {
-    skein: 'dist/cli/main.js',
-    // What programs import from the package: package.json says under which paths.
-    ...Object.fromEntries(
-      ['runtime', 'mesh', 'consensus', 'actors'].map((name) => [
-        name,
-        `dist/cli/exports/${name}.js`,
-      ]),
-    ),
+/** The object `z` holds all of zod with sixty languages; of a namespace, only what is used is taken. */
+const zodByName = {
+  name: 'zod-by-name',
+  setup: ({ onLoad }) => {
+    onLoad({ filter: /\.js$/ }, ({ path }) => {
+      if (!path.startsWith(join(root, 'dist'))) return undefined;
+      const text = readFileSync(path, 'utf8');
+      return { contents: text.replace("import { z } from 'zod'", "import * as z from 'zod'") };
+    });
   },
-  // What only some commands or peers need is loaded when they do.
-  splitting: true,
-  banner,
+};
+
+/** What cli/start/scripts.ts runs. V8 keeps the text in memory, so it has no spaces; names stay, for stack traces. */
+async function buildScripts(options) {
+  const { outputFiles, metafile } = await build({
+    ...shape,
+    format: 'cjs',
+    outExtension: { '.js': '.script' },
+    banner: {
+      js: "(function (module, require, scriptUrl) { 'use strict'; var { exports } = module;",
+    },
+    footer: { js: '})' },
+    define: { 'import.meta.url': 'scriptUrl' },
+    supported: { 'dynamic-import': false },
+    minifyWhitespace: true,
+    lineLimit: 500,
+    legalComments: 'none',
+    write: false,
+    ...options,
+  });
+  // Patterns may have other letters than ASCII, and with a single one V8 needs two bytes for each.
+  const escaped = (letter) => `\\u${letter.charCodeAt(0).toString(16).padStart(4, '0')}`;
+  for (const { path, text } of outputFiles) {
+    writeFileSync(path, text.replace(/[\u0080-\uffff]/g, escaped));
+  }
+  return metafile.inputs;
+}
+
+/** What programs import from the package: package.json says under which paths. */
+const EXPORTED = ['runtime', 'mesh', 'consensus', 'actors'];
+const PARTS = {
+  main: 'dist/cli/main.js',
+  commands: 'dist/cli/program.js',
+  ...Object.fromEntries(EXPORTED.map((name) => [name, `dist/cli/exports/${name}.js`])),
+};
+
+/** A module that runs one part of the program's script. */
+const doorTo = (part, before = '') =>
+  `import { scripts } from './scripts.js';\n${before}scripts.exportsOf('skein').${part}();\n`;
+
+rmSync(outdir, { recursive: true, force: true });
+mkdirSync(outdir);
+const ofProgram = await buildScripts({
+  stdin: {
+    contents: Object.entries(PARTS)
+      .map(([name, path]) => `export const ${name} = () => require('./${path}');`)
+      .join('\n'),
+    resolveDir: root,
+  },
+  outdir: undefined,
+  outfile: join(outdir, 'skein.script'),
+  plugins: [librariesApart, zodByName],
 });
+const ofLibraries = await buildScripts({
+  entryPoints: Object.entries(LIBRARIES).map(([name, out]) => ({ in: name, out })),
+});
+await build({ ...shape, entryPoints: { scripts: 'dist/cli/start/main.js' } });
+writeFileSync(join(outdir, 'skein.js'), `#!/usr/bin/env node\n${doorTo('main')}`, { mode: 0o755 });
+for (const part of EXPORTED) {
+  const { metafile } = await build({
+    entryPoints: [PARTS[part]],
+    format: 'esm',
+    metafile: true,
+    write: false,
+  });
+  const names = Object.values(metafile.outputs)[0].exports.join(', ');
+  writeFileSync(join(outdir, `${part}.js`), doorTo(part, `export const { ${names} } = `));
+}
+execFileSync(process.execPath, [join('scripts', 'compile.mjs'), outdir], { stdio: 'inherit' });
+
 /** Of our modules, small programs take only what they use: a module does nothing by being imported. */
 const onlyWhatIsUsed = {
   name: 'only-what-is-used',
@@ -73,7 +152,7 @@ const onlyWhatIsUsed = {
 // What outlives a peer shares no file with it.
 await build({
   ...shape,
-  plugins: [onlyWhatIsUsed],
+  plugins: [onlyWhatIsUsed, zodByName],
   entryPoints: {
     keeper: 'dist/actors/node/containers/keeper/main.js',
     fence: 'dist/actors/node/containers/cri/fence/main.js',
@@ -99,5 +178,5 @@ for (const name of ['page.html', 'icon.svg']) {
   copyFileSync(join(page, name), join(dashboard, name));
 }
 
-const inputs = { ...metafile.inputs, ...ofPage.inputs };
+const inputs = { ...ofProgram, ...ofLibraries, ...ofPage.inputs };
 writeFileSync(join(outdir, 'licences.txt'), licencesOf(inputs));

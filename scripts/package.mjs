@@ -80,7 +80,7 @@ function nodeFor(processor) {
 /** Every program of the package, and what they read of it, by its path in the package. */
 function inside() {
   const programs = readdirSync(join('dist', 'program'))
-    .filter((name) => name.endsWith('.js'))
+    .filter((name) => /\.(js|script)$/.test(name))
     .map((name) => `dist/program/${name}`);
   const pages = readdirSync(join('dist', 'program', 'dashboard'));
   const read = [
@@ -92,19 +92,31 @@ function inside() {
   return Object.fromEntries([...programs, ...read].map((name) => [name, join(root, name)]));
 }
 
+/** What the Node inside has compiled of the scripts, written to `folder`. */
+function compiledBy(builder, folder) {
+  run(builder, [join('scripts', 'compile.mjs'), folder]);
+  return Object.fromEntries(
+    readdirSync(folder).map((name) => [`dist/program/${name}`, join(root, folder, name)]),
+  );
+}
+
 function makeExecutable(processor, builder) {
+  const caches = mkdtempSync(join(release, 'caches-'));
+  // The Node of another processor cannot run here: that executable compiles at each start.
+  const compiled = processor === process.arch ? compiledBy(builder, caches) : {};
   const output = join(release, `skein-linux-${processor}`);
   const plan = {
     main: join('scripts', 'single-file.cjs'),
     executable: join(nodeFor(processor), 'bin', 'node'),
     output,
     disableExperimentalSEAWarning: true,
-    assets: inside(),
+    assets: { ...inside(), ...compiled },
   };
   const file = join(release, 'plan.json');
   writeFileSync(file, JSON.stringify(plan));
   run(builder, ['--build-sea', file]);
   rmSync(file);
+  rmSync(caches, { recursive: true });
   return output;
 }
 

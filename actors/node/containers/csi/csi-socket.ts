@@ -55,16 +55,15 @@ export function openCsiSocket(path: string, limitMs = ANSWER_LIMIT_MS): CsiSocke
   };
 }
 
-const CODES = {
-  [status.NOT_FOUND]: 'not-found',
-  [status.INVALID_ARGUMENT]: 'invalid',
-  [status.FAILED_PRECONDITION]: 'invalid',
-  [status.UNIMPLEMENTED]: 'unsupported',
-  [status.RESOURCE_EXHAUSTED]: 'overloaded',
-  [status.DEADLINE_EXCEEDED]: 'timeout',
-} as const;
+/** By name: a peer loads the library only when it has a driver to call. */
+const CODES: Readonly<Record<string, SkeinError['code']>> = {
+  NOT_FOUND: 'not-found',
+  INVALID_ARGUMENT: 'invalid',
+  FAILED_PRECONDITION: 'invalid',
+  UNIMPLEMENTED: 'unsupported',
+  RESOURCE_EXHAUSTED: 'overloaded',
+  DEADLINE_EXCEEDED: 'timeout',
+} satisfies Partial<Record<keyof typeof status, SkeinError['code']>>;
 
-function refusal(name: string, { code, details }: ServiceError): SkeinError {
-  const known = (CODES as Partial<Record<status, SkeinError['code']>>)[code];
-  return new SkeinError(known ?? 'unavailable', `${name} failed: ${details}`);
-}
+const refusal = (name: string, { code, details }: ServiceError): SkeinError =>
+  new SkeinError(CODES[status[code]] ?? 'unavailable', `${name} failed: ${details}`);

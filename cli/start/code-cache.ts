@@ -1,0 +1,28 @@
+// The file in which the build keeps what V8 has compiled of a script, so that a start need not compile it again.
+//
+// V8 compares only the length of the script and its own version, and it crashes on damaged code. So a line before the
+// code says for which Node and which text it is, and what its bytes were.
+
+import { crc32 } from 'node:zlib';
+
+export interface Origin {
+  /** Tells one build of Node from all others. */
+  readonly node: string;
+  readonly source: Uint8Array;
+}
+
+const labelOf = ({ node, source }: Origin, code: Uint8Array): string =>
+  `${[node, source, code].map((part) => crc32(part).toString(16).padStart(8, '0')).join('')}\n`;
+
+/** V8 wants its code at a multiple of eight bytes, and copies it otherwise. */
+const LABEL_BYTES = 32;
+
+export const cacheOf = (origin: Origin, code: Uint8Array): Buffer =>
+  Buffer.concat([Buffer.from(labelOf(origin, code).padStart(LABEL_BYTES)), code]);
+
+/** Undefined if the cache is for another Node or another text, or damaged. */
+export function codeIn(cache: Buffer, origin: Origin): Buffer | undefined {
+  const code = cache.subarray(LABEL_BYTES);
+  const label = cache.toString('latin1', 0, LABEL_BYTES);
+  return label === labelOf(origin, code).padStart(LABEL_BYTES) ? code : undefined;
+}

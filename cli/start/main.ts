@@ -1,0 +1,5 @@
+// The scripts beside this file, once for each process: the command and the package's exports share them.
+
+import { openScripts } from './scripts.ts';
+
+export const scripts = openScripts(new URL('.', import.meta.url));

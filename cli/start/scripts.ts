@@ -1,0 +1,89 @@
+// Adapter: runs the scripts that the program is bundled into. They are no modules, because only for a script does Node 20
+// take code that was compiled before.
+
+import { readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { getRawAsset, isSea } from 'node:sea';
+import { fileURLToPath } from 'node:url';
+import { Script } from 'node:vm';
+import { cacheOf, codeIn } from './code-cache.ts';
+
+export interface Scripts {
+  /** What the script of this name exports. It runs when that is first asked. */
+  readonly exportsOf: (name: string) => object;
+  /** Those that have run, by their names. */
+  readonly loaded: ReadonlyMap<string, Loaded>;
+}
+
+export interface Loaded {
+  readonly exports: object;
+  readonly isFromCache: boolean;
+  /** For the file `NAME.cache`: all that was compiled of it until now. */
+  readonly cache: () => Buffer;
+}
+
+/** A script asks for another by this and its name. */
+const SIBLING = 'script:';
+
+const NODE = JSON.stringify([process.version, process.arch, process.versions.v8, process.config]);
+
+/** `NAME.script` in the folder is a function of `module`, `require` and its own URL (scripts/bundle.mjs). */
+export function openScripts(folder: URL): Scripts {
+  const loaded = new Map<string, Loaded>();
+  const ofNode = createRequire(folder);
+  const require = (name: string): unknown =>
+    name.startsWith(SIBLING)
+      ? onFirstUse(() => exportsOf(name.slice(SIBLING.length)))
+      : ofNode(name);
+
+  const load = (name: string): Loaded => {
+    const url = new URL(`${name}.script`, folder);
+    const source = bytesOf(folder, `${name}.script`);
+    const cachedData = cachedCode(folder, name, source);
+    const script = new Script(source.toString('latin1'), {
+      filename: fileURLToPath(url),
+      ...(cachedData !== undefined && { cachedData }),
+    });
+    const module = { exports: {} };
+    (script.runInThisContext() as (...given: unknown[]) => void)(module, require, url.href);
+    return {
+      exports: module.exports,
+      isFromCache: script.cachedDataRejected === false,
+      cache: cacheMaker(folder, name, script),
+    };
+  };
+  const exportsOf = (name: string): object => {
+    if (!loaded.has(name)) loaded.set(name, load(name));
+    return loaded.get(name)!.exports;
+  };
+  return { exportsOf, loaded };
+}
+
+const bytesOf = (folder: URL, file: string): Buffer =>
+  isSea()
+    ? Buffer.from(getRawAsset(`dist/program/${file}`) as ArrayBuffer)
+    : readFileSync(new URL(file, folder));
+
+function cachedCode(folder: URL, name: string, source: Buffer): Buffer | undefined {
+  try {
+    return codeIn(bytesOf(folder, `${name}.cache`), { node: NODE, source });
+  } catch {
+    // Without it, the start only takes longer.
+    return undefined;
+  }
+}
+
+/** Reads the text again, so that no peer holds it twice. */
+const cacheMaker = (folder: URL, name: string, script: Script) => (): Buffer =>
+  cacheOf({ node: NODE, source: bytesOf(folder, `${name}.script`) }, script.createCachedData());
+
+/** Stands for the exports of a library, which costs neither time nor memory until one of them is used. */
+const onFirstUse = (exports: () => object): object =>
+  new Proxy(
+    {},
+    {
+      get: (_, name) => Reflect.get(exports(), name) as unknown,
+      ownKeys: () => Object.keys(exports()),
+      getOwnPropertyDescriptor: () => ({ enumerable: true, configurable: true }),
+    },
+  );

@@ -1,0 +1,19 @@
+// Loads the bundled program without starting anything, and writes what this Node has compiled of it.
+//
+//   node scripts/compile.mjs FOLDER
+
+import { readdirSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { scripts } from '../dist/program/scripts.js';
+
+const { commands, actors } = scripts.exportsOf('skein');
+commands();
+actors();
+// The library for certificates needs it.
+await import('reflect-metadata');
+for (const file of readdirSync(new URL('../dist/program', import.meta.url))) {
+  if (file.endsWith('.script')) scripts.exportsOf(basename(file, '.script'));
+}
+for (const [name, { cache }] of scripts.loaded) {
+  writeFileSync(join(process.argv[2], `${name}.cache`), cache());
+}
