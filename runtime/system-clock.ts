@@ -5,6 +5,9 @@ import type { Clock } from './clock.ts';
 // setTimeout fires at once when the delay is longer than this.
 const TIMEOUT_LIMIT_MS = 2 ** 31 - 1;
 
+// From here on, a millisecond more matters less than waking the process twice because the timeout came early.
+const LONG_MS = 50;
+
 export function createSystemClock(): Clock {
   return {
     monotonicMs: () => performance.now(),
@@ -24,7 +27,7 @@ export function createSystemClock(): Clock {
         if (leftMs > 0) handle = arm(leftMs);
         else fire();
       };
-      let handle = arm(delayMs);
+      let handle = arm(delayMs < LONG_MS ? delayMs : delayMs + 1);
       return { cancel: () => clearTimeout(handle) };
     },
   };
