@@ -304,8 +304,9 @@ function askToJoin(replica: Replica, nowMs: number): void {
   const { conf, leader } = replica.raft.status();
   if (conf.voters.length > 0) return seekLeader(replica, nowMs);
   if (leader !== 0) return;
-  replica.askedAtMs = nowMs;
   for (const peer of replica.joinThrough()) {
+    // While the mesh knows nobody, the next tick looks again.
+    replica.askedAtMs = nowMs;
     const { self, traits } = replica;
     replica.replicaAt(peer).tell({ type: 'join', from: self, ...traits });
   }

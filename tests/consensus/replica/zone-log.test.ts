@@ -1,6 +1,7 @@
 import type { RemoteMessage } from '../../../consensus/replica/protocol.ts';
 import assert from 'node:assert/strict';
 import { replicaProtocol } from '../../../consensus/replica/replica-protocol.ts';
+import { TICK_MS } from '../../../consensus/replica/timing.ts';
 import { COMMAND_VERSION, encodeCommand } from '../../../consensus/store/command.ts';
 import { formatAddress } from '../../../runtime/index.ts';
 import { put, settled, until } from './zone-steps.ts';
@@ -33,6 +34,17 @@ describe('the log of a zone', () => {
     await settled(zone, zone.start('c'));
     await until(zone, () => zone.leader()?.zone.store.status().voters.length === 3);
     assert.deepEqual(zone.leader()!.zone.store.status().voters, ['a', 'b', 'c']);
+  });
+
+  it('makes a new replica a learner within three ticks, whenever it comes', async () => {
+    for (let afterMs = 0; afterMs < 500; afterMs += 100) {
+      const zone = await zoneOf(2, ['a', 'b', 'c']);
+      const { simulation } = zone;
+      await simulation.run({ untilMs: simulation.nowMs() + 2_000 + afterMs });
+      await settled(zone, zone.start('d'));
+      await simulation.run({ untilMs: simulation.nowMs() + 3 * TICK_MS });
+      assert.equal(zone.leader()!.zone.store.status().learners.join(), 'd', `after ${afterMs} ms`);
+    }
   });
 
   it('takes writes at any peer and answers once that peer has applied them', async () => {
