@@ -150,11 +150,22 @@ const onlyWhatIsUsed = {
 };
 
 // What outlives a peer shares no file with it.
+const small = { ...shape, plugins: [onlyWhatIsUsed, zodByName] };
+const keeper = 'dist/actors/node/containers/keeper/main.js';
+// Node's loader of modules would take a quarter of each keeper's start, and a tenth of its memory.
 await build({
-  ...shape,
-  plugins: [onlyWhatIsUsed, zodByName],
+  ...small,
+  entryPoints: { keeper },
+  format: 'cjs',
+  outExtension: { '.js': '.cjs' },
+  // Only code that a keeper leaves out has it.
+  logOverride: { 'empty-import-meta': 'silent' },
+});
+await build({
+  ...small,
   entryPoints: {
-    keeper: 'dist/actors/node/containers/keeper/main.js',
+    // The fuse of a keeper of an earlier release starts the next one by this name.
+    keeper,
     fence: 'dist/actors/node/containers/cri/fence/main.js',
     archivist: 'dist/actors/node/logs/archivist/main.js',
     'distant-files': 'dist/actors/node/containers/volumes/disk/distant-files-main.js',

@@ -80,7 +80,7 @@ function nodeFor(processor) {
 /** Every program of the package, and what they read of it, by its path in the package. */
 function inside() {
   const programs = readdirSync(join('dist', 'program'))
-    .filter((name) => /\.(js|script)$/.test(name))
+    .filter((name) => /\.(c?js|script)$/.test(name))
     .map((name) => `dist/program/${name}`);
   const pages = readdirSync(join('dist', 'program', 'dashboard'));
   const read = [

@@ -1,7 +1,7 @@
 // Stands first in the single executable: finds the programs that are inside it, and runs the one that is meant.
 //
 //   skein get pods                      dist/program/skein.js, as for everybody
-//   skein dist/program/keeper.js 3      another program of the package, as `node` would run it from its folder
+//   skein dist/program/keeper.cjs 3     another program of the package, as `node` would run it from its folder
 //   skein bin/node -e CODE              Node itself, for pods on a machine that has none
 
 const { createRequire, isBuiltin, registerHooks, runMain } = require('node:module');
@@ -14,6 +14,8 @@ const SKEIN = 'dist/program/skein.js';
 /** No file can lie below a file, so nobody else's is hidden. */
 const home = `${pathToFileURL(process.execPath)}/`;
 
+const formatOf = (url) => (url.endsWith('.cjs') ? 'commonjs' : 'module');
+
 /** Modules inside import each other and what Node has, and nothing that may lie on the machine. */
 function findInside() {
   const inside = new Set(getAssetKeys().map((key) => home + key));
@@ -21,13 +23,13 @@ function findInside() {
     resolve: (name, context, next) => {
       if (isBuiltin(name) || !context.parentURL?.startsWith(home)) return next(name, context);
       const { href: url } = new URL(name, context.parentURL);
-      if (inside.has(url)) return { url, format: 'module', shortCircuit: true };
+      if (inside.has(url)) return { url, format: formatOf(url), shortCircuit: true };
       throw Object.assign(new Error(`there is no ${name} inside`), { code: 'MODULE_NOT_FOUND' });
     },
     load: (url, context, next) => {
       if (!inside.has(url)) return next(url, context);
       const source = getAsset(url.slice(home.length), 'utf8');
-      return { source, format: 'module', shortCircuit: true };
+      return { source, format: formatOf(url), shortCircuit: true };
     },
   });
 }
@@ -54,7 +56,7 @@ const [, , word, ...words] = process.argv;
 if (word === 'bin/node') {
   runNode(words);
 } else {
-  const isNamed = word?.endsWith('.js') && getAssetKeys().includes(word);
+  const isNamed = /\.c?js$/.test(word ?? '') && getAssetKeys().includes(word);
   // As under Node, where the second is the program; whoever starts itself again goes by that.
   process.argv = [process.execPath, isNamed ? word : SKEIN, ...process.argv.slice(isNamed ? 3 : 2)];
   findInside();

@@ -8,10 +8,10 @@ import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.
 import type { Result } from '../../../../runtime/index.ts';
 
 /**
- * These options of Node keep the program's own memory near 8 MB. They are in its environment, because a single
- * executable takes none as arguments; so its fuse passes them on.
+ * These options of Node keep the program's own memory near 7 MB. They are in its environment, because a single
+ * executable takes none as arguments; so its fuse passes them on. A pool of 0 would be a thread for each core.
  */
-const SMALL = '--max-old-space-size=16 --max-semi-space-size=1 --v8-pool-size=0 --no-warnings';
+const SMALL = '--max-old-space-size=16 --max-semi-space-size=1 --v8-pool-size=1 --no-warnings';
 
 /** If the program reports nothing for this long, its start has failed. */
 const START_LIMIT_MS = 10_000;

@@ -1,4 +1,4 @@
-// The keeper of one pod, a small program that outlives its peer. Started as `keeper.js GENERATION` in the pod's directory.
+// The keeper of one pod, a small program that outlives its peer. Started as `keeper.cjs GENERATION` in the pod's directory.
 
 import { readdirSync, unlinkSync, writeSync, closeSync } from 'node:fs';
 import { createServer } from 'node:net';

@@ -10,7 +10,7 @@ import { claimName, generationOf } from '../keeper/pod-files.ts';
 import { isAlive } from '../keeper/process-identity.ts';
 import { readRecordIfWhole } from '../keeper/record-file.ts';
 
-const PROGRAM = 'dist/program/keeper.js';
+const PROGRAM = 'dist/program/keeper.cjs';
 
 /** The running keeper, if there is one, and the generation for the next. */
 export function findKeeper(podPath: string): {
