@@ -51,6 +51,7 @@ export const adapters: readonly string[] = [
   'actors/node/containers/process/',
   // Volumes of pods on this machine's disk.
   'actors/node/containers/volumes/disk/',
+  'actors/node/containers/volumes/node-pod-keys.ts',
   'actors/node/containers/static/static-pod-directory.ts',
   // Pods as containers of an engine, and what fences them.
   'actors/node/containers/cri/',

@@ -103,7 +103,7 @@ const pureModules = new Set([
 /** Of a module that reaches outside, what only computes. */
 const pureNames = new Map([
   ['node:net', /^\{ (isIP(v4|v6)?(, )?)+ \}$/],
-  ['node:crypto', /^\{ ((createHash|createPrivateKey|X509Certificate)(, )?)+ \}$/],
+  ['node:crypto', /^\{ ((createHash|createP(rivate|ublic)Key|verify|X509Certificate)(, )?)+ \}$/],
 ]);
 /** Libraries that open sockets; one port hides each. */
 const worldly = /^(libp2p|@libp2p\/|@chainsafe\/|@grpc\/|ws$|@peculiar\/x509)/;

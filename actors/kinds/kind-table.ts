@@ -31,6 +31,8 @@ import { horizontalPodAutoscalerKind } from './autoscaling/horizontal-pod-autosc
 import { cronJobKind } from './batch/cron-job.ts';
 import { jobKind } from './batch/job.ts';
 import { certificateSigningRequestKind } from './certificates/certificate-signing-request.ts';
+import { clusterTrustBundleKind } from './certificates/cluster-trust-bundle.ts';
+import { podCertificateRequestKind } from './certificates/pod-certificate-request.ts';
 import { leaseKind } from './coordination/lease.ts';
 import { apiServiceKind } from './apiregistration/api-service.ts';
 import { flowSchemaKind } from './flowcontrol/flow-schema.ts';
@@ -43,6 +45,7 @@ import { serviceCidrKind } from './networking/service-cidr.ts';
 import { runtimeClassKind } from './node/runtime-class.ts';
 import { podDisruptionBudgetKind } from './policy/pod-disruption-budget.ts';
 import { deviceClassKind } from './resource/device-class.ts';
+import { deviceTaintRuleKind } from './resource/device-taint-rule.ts';
 import { resourceClaimTemplateKind } from './resource/resource-claim-template.ts';
 import { resourceClaimKind } from './resource/resource-claim.ts';
 import { resourceSliceKind } from './resource/resource-slice.ts';
@@ -106,12 +109,15 @@ const KINDS: { readonly [K in KindName]: KindDefinition<K> } = {
   VolumeAttributesClass: volumeAttributesClassKind,
   DeviceClass: deviceClassKind,
   ResourceSlice: resourceSliceKind,
+  DeviceTaintRule: deviceTaintRuleKind,
   ResourceClaim: resourceClaimKind,
   ResourceClaimTemplate: resourceClaimTemplateKind,
   PriorityClass: priorityClassKind,
   Lease: leaseKind,
   RuntimeClass: runtimeClassKind,
   CertificateSigningRequest: certificateSigningRequestKind,
+  ClusterTrustBundle: clusterTrustBundleKind,
+  PodCertificateRequest: podCertificateRequestKind,
   ServiceAccount: serviceAccountKind,
   Role: roleKind,
   RoleBinding: roleBindingKind,

@@ -61,10 +61,15 @@ import type { APIService } from './apiregistration/api-service-fields.ts';
 import type { IPAddress, ServiceCIDR } from './networking/address-kinds.ts';
 import type {
   DeviceClass,
+  DeviceTaintRule,
   ResourceClaim,
   ResourceClaimTemplate,
   ResourceSlice,
 } from './resource/device-kinds.ts';
+import type {
+  ClusterTrustBundle,
+  PodCertificateRequest,
+} from './certificates/certificate-kinds.ts';
 import type { StorageVersionMigration } from './storagemigration/migration-fields.ts';
 import type { AlertReceiver } from './skein/alert-receiver-fields.ts';
 import type { Placement } from './skein/placement-fields.ts';
@@ -117,12 +122,15 @@ export interface BuiltInTypes {
   VolumeAttributesClass: VolumeAttributesClass;
   DeviceClass: DeviceClass;
   ResourceSlice: ResourceSlice;
+  DeviceTaintRule: DeviceTaintRule;
   ResourceClaim: ResourceClaim;
   ResourceClaimTemplate: ResourceClaimTemplate;
   PriorityClass: PriorityClass;
   Lease: Lease;
   RuntimeClass: RuntimeClass;
   CertificateSigningRequest: CertificateSigningRequest;
+  ClusterTrustBundle: ClusterTrustBundle;
+  PodCertificateRequest: PodCertificateRequest;
   ServiceAccount: ServiceAccount;
   Role: Role;
   RoleBinding: RoleBinding;

@@ -24,6 +24,7 @@ import type { NodeDevicesOptions } from '../node/containers/devices/node-devices
 import type { CsiDirectory } from '../node/containers/csi/csi-directory.ts';
 import type { MachineRecords } from '../node/containers/machine-records.ts';
 import type { BroughtRecord } from '../node/containers/volumes/brought-volumes.ts';
+import type { Signers } from '../node/containers/volumes/pod-certificates.ts';
 import type { VolumeDisk } from '../node/containers/volumes/volume-disk.ts';
 import type { VolumeMounts } from '../node/containers/volumes/volume-mounts.ts';
 import type { CopyDevices } from '../node/copies/copy-devices.ts';
@@ -125,6 +126,8 @@ export interface PodPorts {
   readonly createDriver: (range: string | undefined) => ContainerDriver;
   /** Creates the storage for the volumes of this driver's pods. */
   readonly createVolumeDisk: (driver: ContainerDriver) => VolumeDisk;
+  /** Makes the keys of pods that want certificates. */
+  readonly createPodKey?: Signers['createKey'];
   readonly createProber: (driver: ContainerDriver) => Prober;
   /** The drivers of devices on this machine, and what is remembered of their work; absent when none can be here. */
   readonly openDevices?: () => Pick<NodeDevicesOptions, 'plugins' | 'records'>;

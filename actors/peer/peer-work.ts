@@ -24,6 +24,7 @@ import type { RegistrationOptions } from '../node/containers/node-status/node-re
 import { createNodeDevices } from '../node/containers/devices/node-devices.ts';
 import { localProvisioner } from '../node/containers/volumes/local-provisioner.ts';
 import { createNodeVolumes } from '../node/containers/volumes/node-volumes.ts';
+import type { Signers } from '../node/containers/volumes/pod-certificates.ts';
 import { API_SERVICE, CLUSTER_DOMAIN } from '../objects/cluster-addresses.ts';
 import { reservedIn } from '../objects/network/reserved-addresses.ts';
 import { troubleWithPods } from '../objects/network/range-choice.ts';
@@ -73,6 +74,7 @@ import { endpointHealthActor } from '../node/telemetry/endpoint-health-actor.ts'
 import { nodeFactsActor } from '../node/telemetry/node-facts-actor.ts';
 import { priceActor } from '../node/telemetry/price-actor.ts';
 import { createUsageCollection } from '../node/telemetry/usage-collection.ts';
+import { failed, SkeinError } from '../../runtime/index.ts';
 import type { Clock, Result } from '../../runtime/index.ts';
 
 /** Takes addresses and starts to register the Node. Resolves with undefined if the peer ended before. */
@@ -107,12 +109,14 @@ export async function takeUpWork(
   const disk = ports.pods.createVolumeDisk(driver);
   const copies = openCopies(options.name, ports, parts);
   const brought = openBroughtVolumes(options.name, ports, parts, driver, copies.bringers);
+  const { createPodKey } = ports.pods;
   const volumes = createNodeVolumes({
     nodeName: options.name,
     hostIP: place.nodeAddress,
     objects: objects.view,
     disk,
     ...(brought !== undefined && { brought }),
+    ...(createPodKey !== undefined && { signers: signersBy(createPodKey, parts) }),
     signToken: ports.api.accountTokens.sign,
     isAgeing: ports.api.accountTokens.isAgeing,
     clock,
@@ -387,4 +391,16 @@ export function spawnDuties(
     const definition = fromItsLevelOn(duty, store);
     system.spawn(`duty-${definition.name}`, dutyActor, { definition, store, mesh }, supervision);
   }
+}
+
+function signersBy(createKey: Signers['createKey'], { store, objects }: OpenedParts): Signers {
+  const why =
+    'not all peers of this zone know podcertificaterequests yet: update them, then run `skein upgrade finish`';
+  return {
+    createKey,
+    write: async (write) =>
+      speaks(store.view, 'definitions')
+        ? objects.write([write])
+        : failed(new SkeinError('unsupported', why)),
+  };
 }

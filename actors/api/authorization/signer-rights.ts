@@ -1,23 +1,45 @@
-// Decides who may approve certificate requests for a signer, or sign for it: a right on the signer's name.
+// Decides who may approve requests for a signer, sign for it, or say whom to trust for it: a right on the signer's name.
 
-import type { CertificateSigningRequest } from 'kubernetes-types/certificates/v1.d.ts';
 import type { Requester } from '../../kinds/kind-definition.ts';
-import type { KubernetesObject } from '../../kinds/kinds.ts';
+import type { KindId, KubernetesObject, Stored } from '../../kinds/kinds.ts';
+import { sameValue } from '../../kinds/rules/field-rules.ts';
 import type { Authorization } from './authorizer.ts';
 
-/** Returns why this user may not change `old` to `next` through this subresource; undefined when it is allowed. */
+export interface SignerWrite {
+  readonly kind: KindId;
+  readonly subresource: string;
+  readonly next: KubernetesObject;
+  /** Undefined for a new object. */
+  readonly old: KubernetesObject | undefined;
+}
+
+/** What this write does in the name of a signer; undefined for nothing. */
+function verbOf({ kind, subresource, next, old }: SignerWrite): string | undefined {
+  const changes = <K extends KindId>(part: (object: Stored<K>) => unknown): boolean =>
+    old !== undefined && !sameValue(part(next as Stored<K>), part(old as Stored<K>));
+  if (kind === 'CertificateSigningRequest') {
+    if (subresource === 'approval') return 'approve';
+    return changes<typeof kind>(({ status }) => status?.certificate) ? 'sign' : undefined;
+  }
+  if (kind === 'PodCertificateRequest') {
+    return changes<typeof kind>(({ status }) => status ?? {}) ? 'sign' : undefined;
+  }
+  if (kind !== 'ClusterTrustBundle') return undefined;
+  // Pods choose bundles by their labels.
+  const isSaid = changes<typeof kind>(({ spec, metadata }) => [spec, metadata?.labels ?? {}]);
+  return old === undefined || isSaid ? 'attest' : undefined;
+}
+
+/** Returns why this user may not write this; undefined when it is allowed, or about no signer. */
 export function refuseForSigner(
   authorization: Authorization,
   user: Requester,
-  subresource: string,
-  next: KubernetesObject,
-  old: KubernetesObject,
+  write: SignerWrite,
 ): string | undefined {
-  const [request, was] = [next, old] as CertificateSigningRequest[];
-  const isSigning = request!.status?.certificate !== was!.status?.certificate;
-  const verb = subresource === 'approval' ? 'approve' : isSigning ? 'sign' : undefined;
+  const verb = verbOf(write);
   if (verb === undefined) return undefined;
-  const signer = was!.spec?.signerName ?? '';
+  const signer = (write.next as Stored<'ClusterTrustBundle'>).spec?.signerName ?? '';
+  if (signer === '') return undefined;
   const ofDomain = `${signer.split('/', 1)[0]}/*`;
   const isAllowed = [signer, ofDomain].some(
     (name) =>
@@ -31,7 +53,8 @@ export function refuseForSigner(
         verb,
       }).allowed,
   );
+  const deed = verb === 'attest' ? 'attest for' : `${verb} requests with`;
   return isAllowed
     ? undefined
-    : `user not permitted to ${verb} requests with signerName ${JSON.stringify(signer)}`;
+    : `user not permitted to ${deed} signerName ${JSON.stringify(signer)}`;
 }

@@ -62,10 +62,17 @@ export function createUserJudge(authorization: Authorization, kinds: () => Serve
       const refusal = refuseDeed(user, { ...deed, verb: 'create' });
       if (refusal !== undefined) return refusal;
     }
-    if (type === 'update' && key.kind === 'CertificateSigningRequest') {
-      return refuseForSigner(authorization, user, deed.subresource, after()!, before()!);
+    if (type === 'delete') return undefined;
+    if (SIGNED.has(key.kind)) {
+      const write = {
+        kind: key.kind,
+        subresource: deed.subresource,
+        next: after()!,
+        old: before(),
+      };
+      return refuseForSigner(authorization, user, write);
     }
-    if (type === 'delete' || !ESCALATING.has(key.kind)) return undefined;
+    if (!ESCALATING.has(key.kind)) return undefined;
     const { names } = kinds().stored(key.kind)!;
     const granting = { user, names, namespace: key.namespace, authorization };
     return escalationOf(granting, after()!, before())?.why;
@@ -73,6 +80,12 @@ export function createUserJudge(authorization: Authorization, kinds: () => Serve
 
   return { refuseDeed, refuseWrite };
 }
+
+const SIGNED: ReadonlySet<KindId> = new Set([
+  'CertificateSigningRequest',
+  'ClusterTrustBundle',
+  'PodCertificateRequest',
+]);
 
 const ESCALATING: ReadonlySet<KindId> = new Set([
   'Role',

@@ -129,6 +129,7 @@ export function prepareNew(exchange: Exchange, body: JsonObject): KubernetesObje
 function checkNew(exchange: Exchange, object: KubernetesObject): void {
   checkEscalation(exchange, object, undefined);
   checkOnlyDefault(exchange, object);
+  checkSigner(exchange, object, undefined, 'object');
   warn(exchange, object);
 }
 
@@ -233,7 +234,7 @@ function checkChanged(
   if (part === 'status' && !isCustom(id)) {
     exchange.warnings.push(...statusWarningsOf(id, next as ObjectTypes[KindName]));
   }
-  if (id === 'CertificateSigningRequest') checkSigner(exchange, next, old, part);
+  checkSigner(exchange, next, old, part);
 }
 
 /** Nodes of the first release, and leaders, know no running pods with other resources. Throws 422. */
@@ -244,16 +245,16 @@ function checkResizable(exchange: Exchange, { spec }: Pod): void {
   throw invalid(namesOf(exchange), exchange.route.name, [cause]);
 }
 
-/** Throws 403 when the user may not approve requests or sign for that signer. */
+/** Throws 403 when the user may not act for the signer that the object names. */
 function checkSigner(
   exchange: Exchange,
   next: KubernetesObject,
-  old: KubernetesObject,
-  part: Part,
+  old: KubernetesObject | undefined,
+  subresource: Part,
 ): void {
-  const { authorization, user, route } = exchange;
-  const why = refuseForSigner(authorization, user, part, next, old);
-  if (why !== undefined) throw forbidden(namesOf(exchange), route.name, why);
+  const { authorization, user, definition } = exchange;
+  const why = refuseForSigner(authorization, user, { kind: definition.id, subresource, next, old });
+  if (why !== undefined) throw forbidden(namesOf(exchange), next.metadata?.name ?? '', why);
 }
 
 /** Separates managedFields from the body: they are as large as the rest, and have rules of their own. */

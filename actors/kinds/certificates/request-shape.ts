@@ -1,10 +1,19 @@
-// Checks that bytes have the shape of a PKCS #10 request. The signer checks the signature.
+// Takes a PKCS #10 request apart, if the bytes have the shape of one. Its signature is not checked here.
 //
 //   SEQUENCE { SEQUENCE { INTEGER, SEQUENCE name, SEQUENCE key, [0] attributes }, SEQUENCE algorithm, BIT STRING }
 
 interface Element {
   readonly tag: number;
   readonly content: Uint8Array;
+  /** With its tag and length. */
+  readonly whole: Uint8Array;
+}
+
+export interface RequestParts {
+  /** The public key, as DER. */
+  readonly key: Uint8Array;
+  readonly signed: Uint8Array;
+  readonly signature: Uint8Array;
 }
 
 const INTEGER = 0x02;
@@ -15,8 +24,8 @@ const ATTRIBUTES = 0xa0;
 const TRUNCATED = 'asn1: syntax error: sequence truncated';
 const MISMATCH = "asn1: structure error: tags don't match";
 
-/** Explains what is wrong with the bytes (DER); undefined when their shape is right. */
-export function requestShapeProblem(der: Uint8Array): string | undefined {
+/** A text explains what is wrong with the bytes (DER). */
+export function requestParts(der: Uint8Array): RequestParts | string {
   const outer = elementsOf(der);
   if (outer === undefined) return TRUNCATED;
   if (outer.length > 1) return 'x509: trailing data';
@@ -28,7 +37,7 @@ export function requestShapeProblem(der: Uint8Array): string | undefined {
   if (info === undefined) return TRUNCATED;
   return hasTags(info, [INTEGER, SEQUENCE, SEQUENCE, ATTRIBUTES]) ||
     hasTags(info, [INTEGER, SEQUENCE, SEQUENCE])
-    ? undefined
+    ? { key: info[2]!.whole, signed: parts[0]!.whole, signature: parts[2]!.content.subarray(1) }
     : MISMATCH;
 }
 
@@ -41,7 +50,8 @@ function elementsOf(bytes: Uint8Array): readonly Element[] | undefined {
   for (let at = 0; at < bytes.length;) {
     const span = spanOf(bytes, at);
     if (span === undefined || span.end > bytes.length) return undefined;
-    elements.push({ tag: bytes[at]!, content: bytes.subarray(span.begin, span.end) });
+    const whole = bytes.subarray(at, span.end);
+    elements.push({ tag: bytes[at]!, content: bytes.subarray(span.begin, span.end), whole });
     at = span.end;
   }
   return elements;

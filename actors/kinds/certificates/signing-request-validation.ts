@@ -7,8 +7,8 @@ import type {
 import { duplicate, forbidden, invalid, notSupported, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { oneOf, sameValue, unchanged } from '../rules/field-rules.ts';
-import { subdomainProblems } from '../rules/name-rules.ts';
-import { requestShapeProblem } from './request-shape.ts';
+import { requestParts } from './request-shape.ts';
+import { validateSignerName } from './signer-rules.ts';
 
 type Errors = readonly FieldError[];
 
@@ -55,7 +55,7 @@ export function validateRequest({ spec }: Readonly<CertificateSigningRequest>): 
     if (!USAGES.includes(usage)) errors.push(notSupported(path, usage, USAGES));
     if (usages.indexOf(usage) < i) errors.push(duplicate(path, usage));
   }
-  errors.push(...validateSignerName(signerName, 'spec.signerName'));
+  errors.push(...validateSigner(signerName, 'spec.signerName'));
   if (expirationSeconds !== undefined && expirationSeconds < LEAST_SECONDS) {
     const detail = 'may not specify a duration less than 600 seconds (10 minutes)';
     errors.push(invalid('spec.expirationSeconds', expirationSeconds, detail));
@@ -73,26 +73,14 @@ function pemProblem(request: string): string | undefined {
   if (pem === null || pem[1] !== 'CERTIFICATE REQUEST') {
     return 'PEM block type must be CERTIFICATE REQUEST';
   }
-  return requestShapeProblem(Buffer.from(pem[2]!, 'base64'));
+  const parts = requestParts(Buffer.from(pem[2]!, 'base64'));
+  return typeof parts === 'string' ? parts : undefined;
 }
 
-function validateSignerName(name: string, path: string): Errors {
-  if (name === '') return [required(path)];
-  if (name === LEGACY_SIGNER) {
-    return [invalid(path, name, 'the legacy signerName is not allowed via this API version')];
-  }
-  const slash = name.indexOf('/');
-  const [domain, rest] = [name.slice(0, slash), name.slice(slash + 1)];
-  if (slash < 0 || rest === '' || rest.includes('/')) {
-    const detail =
-      "must be a fully qualified domain and path of the form 'example.com/signer-name'";
-    return [invalid(path, name, detail)];
-  }
-  const problems = [...subdomainProblems(domain), ...subdomainProblems(rest)];
-  if (!domain.includes('.'))
-    problems.push('should be a domain with at least two segments separated by dots');
-  return problems.map((problem) => invalid(path, name, problem));
-}
+const validateSigner = (name: string, path: string): Errors =>
+  name === LEGACY_SIGNER
+    ? [invalid(path, name, 'the legacy signerName is not allowed via this API version')]
+    : validateSignerName(name, path);
 
 /** A request is either approved or denied, and the decision cannot change. */
 export function validateApproval(

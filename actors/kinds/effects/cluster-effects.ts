@@ -58,6 +58,14 @@ export const CLUSTER_EFFECTS: EffectTable = {
     'zone/admission': 'expirationSeconds groups request signerName usages',
     clients: 'extra uid username',
   },
+  'certificates.v1.ClusterTrustBundle': { 'node/containers': 'spec' },
+  'certificates.v1.ClusterTrustBundleSpec': { 'node/containers': 'signerName trustBundle' },
+  'certificates.v1.PodCertificateRequest': { clients: 'spec' },
+  'certificates.v1.PodCertificateRequestSpec': {
+    clients:
+      'maxExpirationSeconds nodeName nodeUID podName podUID serviceAccountName serviceAccountUID signerName ' +
+      'stubPKCS10Request unverifiedUserAnnotations',
+  },
   'rbac.v1.Role': { api: 'rules' },
   'rbac.v1.ClusterRole': { api: 'rules', 'zone/replication': 'aggregationRule' },
   'rbac.v1.AggregationRule': { 'zone/replication': 'clusterRoleSelectors' },

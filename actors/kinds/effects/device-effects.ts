@@ -49,6 +49,9 @@ export const DEVICE_EFFECTS: EffectTable = {
   },
   'resource.v1.DeviceCapacity': { 'zone/scheduling': 'value', nobody: { requestPolicy: WHOLE } },
   'resource.v1.DeviceTaint': { 'zone/scheduling': 'effect key value', clients: 'timeAdded' },
+  'resource.v1.DeviceTaintRule': { 'zone/scheduling': 'spec' },
+  'resource.v1.DeviceTaintRuleSpec': { 'zone/scheduling': 'deviceSelector taint' },
+  'resource.v1.DeviceTaintSelector': { 'zone/scheduling': 'device driver pool' },
 
   'resource.v1.ResourceClaim': { 'zone/scheduling': 'spec' },
   'resource.v1.ResourceClaimTemplate': { 'zone/replication': 'spec' },

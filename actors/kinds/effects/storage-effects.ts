@@ -75,8 +75,17 @@ export const STORAGE_EFFECTS: EffectTable = {
     nobody: { defaultUser: OWN_USER },
   },
   'core.v1.VolumeProjection': {
-    'node/containers': 'configMap downwardAPI secret serviceAccountToken',
-    nobody: { clusterTrustBundle: NOT_MOUNTED, podCertificate: NOT_MOUNTED },
+    'node/containers':
+      'clusterTrustBundle configMap downwardAPI podCertificate secret serviceAccountToken',
+  },
+  'core.v1.ClusterTrustBundleProjection': {
+    'node/containers': 'labelSelector name optional path signerName',
+    nobody: { user: OWN_USER },
+  },
+  'core.v1.PodCertificateProjection': {
+    'node/containers':
+      'certificateChainPath credentialBundlePath keyPath keyType maxExpirationSeconds signerName userAnnotations',
+    nobody: { user: OWN_USER },
   },
   'core.v1.ConfigMapProjection': { 'node/containers': 'items name optional' },
   'core.v1.SecretProjection': { 'node/containers': 'items name optional' },

@@ -13,3 +13,10 @@ export const validateDescending = (path: string, value: string): Errors =>
   value.startsWith('/')
     ? [invalid(path, value, 'must be a relative path')]
     : validateNoBacksteps(path, value);
+
+/** The file must be inside the volume, and outside of the volume's own bookkeeping. */
+export function validateFile(path: string, file: string): readonly FieldError[] {
+  const errors = validateDescending(path, file);
+  if (errors.length > 0) return errors;
+  return file.startsWith('..') ? [invalid(path, file, "must not start with '..'")] : [];
+}

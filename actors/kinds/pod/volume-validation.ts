@@ -11,7 +11,13 @@ import type { FieldError } from '../rules/field-errors.ts';
 import { requiredName, within } from '../rules/field-rules.ts';
 import { labelProblems } from '../rules/name-rules.ts';
 import { validateClaimSpec } from '../core/persistent-volume-claim-validation.ts';
-import { validateDescending } from './path-validation.ts';
+import { CERTIFICATE_PATHS } from '../certificates/certificate-kinds.ts';
+import type { ProjectedSource } from '../certificates/certificate-kinds.ts';
+import {
+  validateBundleSource,
+  validateCertificateSource,
+} from './certificate-source-validation.ts';
+import { validateFile } from './path-validation.ts';
 import { OF_FILES, validateFieldRef, validateResourceRef } from './variable-validation.ts';
 import { validateSource } from './volume-source-validation.ts';
 
@@ -83,9 +89,13 @@ function validateProjected(
         ...(file === '' ? [required(`${place}.path`)] : []),
       );
     }
-    for (const { path: file } of [secret, configMap, downwardAPI].flatMap(
-      (one) => one?.items ?? [],
-    )) {
+    const { clusterTrustBundle: bundle, podCertificate: certificate }: ProjectedSource = source;
+    if (bundle !== undefined)
+      errors.push(...validateBundleSource(bundle, `${at}.clusterTrustBundle`));
+    if (certificate !== undefined) {
+      errors.push(...validateCertificateSource(certificate, `${at}.podCertificate`));
+    }
+    for (const file of pathsOf(source)) {
       if (file !== '' && files.has(file)) {
         errors.push(invalid(path, file, 'conflicting duplicate paths'));
       }
@@ -93,6 +103,16 @@ function validateProjected(
     }
   }
   return errors;
+}
+
+/** The files that no other source may name; '' for none. */
+function pathsOf(source: Readonly<ProjectedSource>): readonly string[] {
+  const { secret, configMap, downwardAPI, clusterTrustBundle, podCertificate } = source;
+  return [
+    ...[secret, configMap, downwardAPI].flatMap((one) => one?.items ?? []).map(({ path }) => path),
+    clusterTrustBundle?.path ?? '',
+    ...CERTIFICATE_PATHS.map((field) => podCertificate?.[field] ?? ''),
+  ];
 }
 
 /** Validates files with fields of the pod, or with amounts of a container, which must be named. */
@@ -137,13 +157,6 @@ const validateItem = ({ key, path: file, mode }: Readonly<KeyToPath>, path: stri
   ...(file === '' ? [required(`${path}.path`)] : validateFile(`${path}.path`, file)),
   ...validateMode(`${path}.mode`, mode),
 ];
-
-/** The file must be inside the volume, and outside of the volume's own bookkeeping. */
-function validateFile(path: string, file: string): Errors {
-  const errors = validateDescending(path, file);
-  if (errors.length > 0) return errors;
-  return file.startsWith('..') ? [invalid(path, file, "must not start with '..'")] : [];
-}
 
 const MODE_LIMIT = 0o777;
 

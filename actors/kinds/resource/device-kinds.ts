@@ -1,5 +1,4 @@
-// The types of DeviceClass, ResourceSlice, ResourceClaim and ResourceClaimTemplate, which the published declarations do
-// not have yet.
+// The types of the kinds in resource.k8s.io, which the published declarations do not have yet.
 
 import type { NodeSelector } from 'kubernetes-types/core/v1.d.ts';
 import type { Condition, ObjectMeta } from 'kubernetes-types/meta/v1.d.ts';
@@ -202,4 +201,16 @@ export interface ResourceSlice {
   readonly kind?: 'ResourceSlice';
   metadata?: ObjectMeta;
   spec?: ResourceSliceSpec;
+}
+
+export interface DeviceTaintRule {
+  readonly apiVersion?: 'resource.k8s.io/v1';
+  readonly kind?: 'DeviceTaintRule';
+  metadata?: ObjectMeta;
+  spec?: {
+    /** Without it the rule is for no device, and with an empty one for all. */
+    deviceSelector?: { driver?: string; pool?: string; device?: string };
+    taint: DeviceTaint;
+  };
+  status?: { conditions?: Condition[] };
 }

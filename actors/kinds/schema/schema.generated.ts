@@ -836,6 +836,42 @@ export const DEFINITIONS: Readonly<Record<string, Readonly<Record<string, string
     certificate: 'bytes?',
     conditions: 'certificates.v1.CertificateSigningRequestCondition[] list=map:type',
   },
+  'certificates.v1.ClusterTrustBundle': {
+    apiVersion: 'string',
+    kind: 'string',
+    metadata: 'meta.v1.ObjectMeta',
+    spec: 'certificates.v1.ClusterTrustBundleSpec!',
+  },
+  'certificates.v1.ClusterTrustBundleSpec': {
+    signerName: 'string?',
+    trustBundle: 'string!',
+  },
+  'certificates.v1.PodCertificateRequest': {
+    apiVersion: 'string',
+    kind: 'string',
+    metadata: 'meta.v1.ObjectMeta',
+    spec: 'certificates.v1.PodCertificateRequestSpec!',
+    status: 'certificates.v1.PodCertificateRequestStatus',
+  },
+  'certificates.v1.PodCertificateRequestSpec': {
+    maxExpirationSeconds: 'int32',
+    nodeName: 'string!',
+    nodeUID: 'string!',
+    podName: 'string!',
+    podUID: 'string!',
+    serviceAccountName: 'string!',
+    serviceAccountUID: 'string!',
+    signerName: 'string!',
+    stubPKCS10Request: 'bytes!',
+    unverifiedUserAnnotations: 'string{}',
+  },
+  'certificates.v1.PodCertificateRequestStatus': {
+    beginRefreshAt: 'time',
+    certificateChain: 'string?',
+    conditions: 'meta.v1.Condition[] list=map:type patch=merge key=type',
+    notAfter: 'time',
+    notBefore: 'time',
+  },
   'coordination.v1.Lease': {
     apiVersion: 'string',
     kind: 'string',
@@ -2893,6 +2929,25 @@ export const DEFINITIONS: Readonly<Record<string, Readonly<Record<string, string
     key: 'string!',
     timeAdded: 'time',
     value: 'string?',
+  },
+  'resource.v1.DeviceTaintRule': {
+    apiVersion: 'string',
+    kind: 'string',
+    metadata: 'meta.v1.ObjectMeta',
+    spec: 'resource.v1.DeviceTaintRuleSpec!',
+    status: 'resource.v1.DeviceTaintRuleStatus',
+  },
+  'resource.v1.DeviceTaintRuleSpec': {
+    deviceSelector: 'resource.v1.DeviceTaintSelector',
+    taint: 'resource.v1.DeviceTaint!',
+  },
+  'resource.v1.DeviceTaintRuleStatus': {
+    conditions: 'meta.v1.Condition[] list=map:type patch=merge key=type',
+  },
+  'resource.v1.DeviceTaintSelector': {
+    device: 'string',
+    driver: 'string',
+    pool: 'string',
   },
   'resource.v1.DeviceToleration': {
     effect: 'string?',

@@ -48,7 +48,7 @@ import type { FoundPod } from './pod/pod-adoption.ts';
 import { graceMsOf, isRefused, isServing } from './pod/pod-life.ts';
 import type { Ending, PodLife } from './pod/pod-life.ts';
 import { createStartLine } from './pod/start-line.ts';
-import { reference, startReferences } from './pod/pod-references.ts';
+import { refersTo, startReferences } from './pod/pod-references.ts';
 import { asGiven, askedFor, givenBefore } from './resizing/given-resources.ts';
 import { EVICTED } from './pressure/eviction-message.ts';
 import type { Victim } from './pressure/relief.ts';
@@ -61,6 +61,8 @@ const BARRIER_MS = 5_000;
 const AWAITED_KINDS: readonly KindName[] = [
   'ConfigMap',
   'Secret',
+  'ClusterTrustBundle',
+  'PodCertificateRequest',
   'ServiceAccount',
   'PersistentVolumeClaim',
 ];
@@ -329,12 +331,11 @@ function podChanged(state: ContainersState, change: ObjectChange, ctx: Doing): v
 }
 
 /** Pods that failed to start because of a missing object try again at once, without waiting for their back-off. */
-function awaitedChanged({ objects, pods }: ContainersState, { kind, key }: ObjectChange): void {
+function awaitedChanged({ objects, pods }: ContainersState, { key }: ObjectChange): void {
   for (const [uid, { ref, life }] of pods) {
     if (!isRefused(life)) continue;
     const pod = objects.view.getByUid('Pod', uid);
-    if (pod?.metadata?.namespace !== key.namespace) continue;
-    if (startReferences(pod).has(reference(kind, key.name))) {
+    if (pod !== undefined && refersTo(pod, key, startReferences)) {
       ref.tell({ type: 'happened', event: { type: 'awaited-changed' } });
     }
   }

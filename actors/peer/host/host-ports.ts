@@ -16,6 +16,7 @@ import { createMachineRecordsFile } from '../../node/containers/machine-records-
 import { NO_PLUGINS } from '../../node/containers/devices/plugins/device-plugins.ts';
 import { openPluginDirectory } from '../../node/containers/devices/plugins/plugin-directory.ts';
 import { createStaticPodDirectory } from '../../node/containers/static/static-pod-directory.ts';
+import { createPodKey } from '../../node/containers/volumes/node-pod-keys.ts';
 import { createNodeProber } from '../../node/containers/pod/node-prober.ts';
 import {
   hasLoopbackRange,
@@ -119,6 +120,7 @@ export function machinePorts({
       createDriver: drivers.create,
       createVolumeDisk: (driver) =>
         createHostVolumeDisk(driver, identity.peer, places.volumes, options.log),
+      createPodKey,
       createVolumeMounts: (driver) =>
         createHostVolumeMounts(driver, identity.peer, places.volumes, options.log),
       ...(deviceDrivers !== undefined && {

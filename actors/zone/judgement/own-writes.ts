@@ -2,6 +2,8 @@
 
 import type { Event, PersistentVolume, Pod } from 'kubernetes-types/core/v1.d.ts';
 import { formatObjectKey } from '../../objects/store/object-keys.ts';
+import { projectedSources } from '../../kinds/certificates/certificate-kinds.ts';
+import type { Stored } from '../../kinds/kinds.ts';
 import { foreignReference, isMirror } from '../../kinds/pod/mirror-pod.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import type { ProposedObject } from '../../objects/proposed-writes.ts';
@@ -44,6 +46,8 @@ function isOwn(node: string, object: ProposedObject, view: View): boolean {
       // The pod has ended, and only a finalizer still keeps it.
       return isSameBut(after()!, markedAs(after()!, pod));
     }
+    case 'PodCertificateRequest':
+      return isOwnRequest(node, object, view);
     case 'PersistentVolume':
       return isOwnVolume(node, object, view) || isOwnHold(node, object, view);
     case 'PersistentVolumeClaim':
@@ -61,6 +65,31 @@ function isOwn(node: string, object: ProposedObject, view: View): boolean {
     default:
       return false;
   }
+}
+
+/** Signers believe what a request says of its pod. So a node asks only for its own pods, and for what these want. */
+function isOwnRequest(
+  node: string,
+  { type, key, before, after }: ProposedObject,
+  view: View,
+): boolean {
+  const { spec, status = {} } = (before() ?? after()) as Stored<'PodCertificateRequest'>;
+  if (spec?.nodeName !== node || type === 'update') return false;
+  if (type === 'delete') return true;
+  const pod = view.get('Pod', key.namespace, spec.podName);
+  const account = view.get('ServiceAccount', key.namespace, spec.serviceAccountName);
+  return (
+    Object.keys(status).length === 0 &&
+    pod?.metadata?.uid === spec.podUID &&
+    pod.spec?.nodeName === node &&
+    !isMirror(pod) &&
+    (pod.spec.serviceAccountName ?? 'default') === spec.serviceAccountName &&
+    account?.metadata?.uid === spec.serviceAccountUID &&
+    view.get('Node', '', node)?.metadata?.uid === spec.nodeUID &&
+    projectedSources(pod.spec.volumes).some(
+      ({ podCertificate }) => podCertificate?.signerName === spec.signerName,
+    )
+  );
 }
 
 /** A node says that it has a volume mounted or not, and takes it over from nodes that surely write no more. */

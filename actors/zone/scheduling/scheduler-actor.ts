@@ -56,7 +56,7 @@ const STORAGE_KINDS = [
   'CSINode',
   'CSIStorageCapacity',
 ] as const;
-const DEVICE_KINDS = ['DeviceClass', 'ResourceClaim', 'ResourceSlice'] as const;
+const DEVICE_KINDS = ['DeviceClass', 'DeviceTaintRule', 'ResourceClaim', 'ResourceSlice'] as const;
 
 export interface SchedulerArguments {
   readonly objects: Objects;

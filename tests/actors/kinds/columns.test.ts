@@ -176,6 +176,13 @@ const cases: readonly Case[] = [
   ],
   ['DeviceClass', undefined, {}, 'Name, Age', 'web ; 60m'],
   [
+    'DeviceTaintRule',
+    undefined,
+    {},
+    'Name, Key, Value, Effect, TimeAdded, Age',
+    'web ; broken ;  ; NoSchedule ; 60m ; 60m',
+  ],
+  [
     'ResourceSlice',
     undefined,
     {},

@@ -112,6 +112,9 @@ const good = {
   DeviceClass: {
     spec: { selectors: [{ cel: { expression: 'device.driver == "gpu.example.com"' } }] },
   },
+  DeviceTaintRule: {
+    spec: { deviceSelector: { pool: 'n1' }, taint: { key: 'broken', effect: 'NoSchedule' } },
+  },
   ResourceSlice: {
     spec: {
       driver: 'gpu.example.com',

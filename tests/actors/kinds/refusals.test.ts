@@ -505,6 +505,13 @@ const rows: Partial<Record<TriedKind, readonly Row[]>> = {
       'parameters: Required value: must contain at least one key/value pair',
     ],
   ],
+  DeviceTaintRule: [
+    [
+      'an effect that nobody knows',
+      { taint: { key: 'a', effect: 'Soon' } },
+      'spec.taint.effect: Unsupported value: "Soon": supported values: "NoExecute", "NoSchedule", "None"',
+    ],
+  ],
   DeviceClass: [
     [
       'a selector that does not compile',

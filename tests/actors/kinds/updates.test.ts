@@ -109,6 +109,7 @@ const rows: readonly Row[] = [
     'value: Forbidden: may not be changed in an update.',
   ],
   ['DeviceClass', 'its selectors', { selectors: [] }],
+  ['DeviceTaintRule', 'its taint', { taint: { key: 'broken', effect: 'None' } }],
   [
     'ResourceSlice',
     'its driver',

@@ -1,28 +1,59 @@
 // Lists the ConfigMaps, Secrets and other objects that a pod needs to start, to know when to try again. Pure.
 
+import { createHash } from 'node:crypto';
 import type { Container } from 'kubernetes-types/core/v1.d.ts';
-import type { KindId, Stored } from '../../../kinds/kinds.ts';
+import { projectedSources } from '../../../kinds/certificates/certificate-kinds.ts';
+import type { PodCertificateProjection } from '../../../kinds/certificates/certificate-kinds.ts';
+import type { KindId, ObjectKey, Stored } from '../../../kinds/kinds.ts';
+import { canonicalJson } from '../../../kinds/values/canonical-json.ts';
 import { claimNamesOf } from '../../../objects/volume-claims.ts';
 import { containersOf } from './pod-life.ts';
 
 /** A reference such as `ConfigMap/NAME`; all are in the pod's namespace. */
-export const reference = (kind: KindId, name: string | undefined): string =>
-  `${kind}/${name ?? ''}`;
+const reference = (kind: KindId, name: string | undefined): string => `${kind}/${name ?? ''}`;
+
+/** Pods choose bundles by labels too, so a change of any may matter. */
+const ANY_BUNDLE = reference('ClusterTrustBundle', '');
+
+/** Whether the object of this key is among those that `referencesOf` finds for the pod. */
+export function refersTo(
+  pod: Stored<'Pod'>,
+  { kind, namespace, name }: ObjectKey,
+  referencesOf: (pod: Stored<'Pod'>) => ReadonlySet<string>,
+): boolean {
+  if (kind === 'ClusterTrustBundle') return referencesOf(pod).has(ANY_BUNDLE);
+  return pod.metadata?.namespace === namespace && referencesOf(pod).has(reference(kind, name));
+}
+
+/** The name of the PodCertificateRequest for this source. Sources that say the same share one. */
+export function certificateRequestName(
+  { metadata }: Stored<'Pod'>,
+  source: PodCertificateProjection,
+): string {
+  const hash = createHash('sha256')
+    .update(canonicalJson([metadata?.uid, source]))
+    .digest('hex');
+  const [label = ''] = (metadata?.name ?? '').split('.', 1);
+  return `${label.slice(0, 200)}-${hash.slice(0, 16)}`;
+}
 
 /** The objects whose data its volumes contain as files. */
 export function fileReferences(pod: Stored<'Pod'>): ReadonlySet<string> {
   const found = new Set<string>();
-  for (const { configMap, secret, projected } of pod.spec?.volumes ?? []) {
+  for (const { configMap, secret } of pod.spec?.volumes ?? []) {
     if (configMap !== undefined) found.add(reference('ConfigMap', configMap.name));
     if (secret !== undefined) found.add(reference('Secret', secret.secretName));
-    for (const source of projected?.sources ?? []) {
-      if (source.configMap !== undefined) {
-        found.add(reference('ConfigMap', source.configMap.name));
-      }
-      if (source.secret !== undefined) found.add(reference('Secret', source.secret.name));
-      if (source.serviceAccountToken !== undefined) {
-        found.add(reference('ServiceAccount', pod.spec?.serviceAccountName ?? 'default'));
-      }
+  }
+  for (const source of projectedSources(pod.spec?.volumes)) {
+    const { configMap, secret, serviceAccountToken, clusterTrustBundle, podCertificate } = source;
+    if (configMap !== undefined) found.add(reference('ConfigMap', configMap.name));
+    if (secret !== undefined) found.add(reference('Secret', secret.name));
+    if (clusterTrustBundle !== undefined) found.add(ANY_BUNDLE);
+    if (podCertificate !== undefined) {
+      found.add(reference('PodCertificateRequest', certificateRequestName(pod, podCertificate)));
+    }
+    if (serviceAccountToken !== undefined || podCertificate !== undefined) {
+      found.add(reference('ServiceAccount', pod.spec?.serviceAccountName ?? 'default'));
     }
   }
   return found;

@@ -9,6 +9,7 @@ import type { BroughtPlan, BroughtVolumes } from './brought-volumes.ts';
 import type { ClaimPlan } from './claim-plan.ts';
 import { claimAccess } from './container-mounts.ts';
 import type { ReadyVolume } from './container-mounts.ts';
+import type { Credentials, PodCertificates } from './pod-certificates.ts';
 import type { PodTokens } from './pod-tokens.ts';
 import type { VolumeDisk, VolumePlace, WrittenFile } from './volume-disk.ts';
 import type { VolumeFile, VolumeSources } from './volume-file.ts';
@@ -18,6 +19,7 @@ import type { FilesPlan, VolumePlan } from './volume-plan.ts';
 export interface HeldPod {
   pod: Stored<'Pod'>;
   readonly tokens: PodTokens;
+  readonly certificates: PodCertificates;
   /** By name, once they are set up. */
   readonly volumes: Map<string, ReadyVolume>;
   /** The work for this pod runs one step after the other. */
@@ -137,19 +139,27 @@ async function writeFiles(
   { files, isSecret }: FilesPlan,
 ): Promise<Result<string>> {
   const written: WrittenFile[] = [];
+  const issued = new Map<string, Result<Credentials>>();
   for (const file of files) {
-    const content = await contentOf(one, file);
+    const content = await contentOf(one, file, issued);
     if (!content.ok) return content;
     written.push({ ...file, content: content.value });
   }
   return disk.writeFiles(placeOf(one.pod, volume), written, isSecret);
 }
 
+/** `issued` has what other files of this write got: a key and its certificate must be of the same renewal. */
 async function contentOf(
-  { pod, tokens }: HeldPod,
+  { pod, tokens, certificates }: HeldPod,
   { content }: VolumeFile,
+  issued: Map<string, Result<Credentials>>,
 ): Promise<Result<Uint8Array>> {
   if (content instanceof Uint8Array) return ok(content);
+  if ('request' in content) {
+    const got = issued.get(content.request) ?? (await certificates.credentialsFor(pod, content));
+    issued.set(content.request, got);
+    return got.ok ? ok(Buffer.from(content.parts.map((part) => got.value[part]).join(''))) : got;
+  }
   const token = await tokens.tokenFor(pod, content);
   return token.ok ? ok(Buffer.from(token.value)) : token;
 }

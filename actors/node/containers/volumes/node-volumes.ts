@@ -1,7 +1,7 @@
 // Manages the volumes of all pods on this node: sets them up, updates their files while pods run, and releases them.
 //
 //   prepare --> plan each volume (pure) --> disk
-//   a ConfigMap, Secret, label or token changes --> plan again --> all files replaced at once
+//   a ConfigMap, Secret, label, token or certificate changes --> plan again --> all files replaced at once
 
 import { ok, wait } from '../../../../runtime/index.ts';
 import type { Clock, Logger, Random, Result } from '../../../../runtime/index.ts';
@@ -11,12 +11,14 @@ import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { isPodTerminal } from '../../../kinds/pod/pod-status.ts';
 import { claimNamesOf } from '../../../objects/volume-claims.ts';
-import { fileReferences, reference } from '../pod/pod-references.ts';
+import { fileReferences, refersTo } from '../pod/pod-references.ts';
 import type { PodVolumes, VolumeUsage } from './pod-volumes.ts';
 import type { BroughtVolumes } from './brought-volumes.ts';
 import { containerMounts } from './container-mounts.ts';
 import { refreshFiles, setUpVolume } from './held-pod.ts';
 import type { HeldPod, VolumeWork } from './held-pod.ts';
+import { createPodCertificates } from './pod-certificates.ts';
+import type { Signers } from './pod-certificates.ts';
 import { createPodTokens } from './pod-tokens.ts';
 import type { VolumeDisk } from './volume-disk.ts';
 import { planVolume } from './volume-plan.ts';
@@ -30,6 +32,8 @@ export interface NodeVolumesOptions {
   readonly brought?: BroughtVolumes;
   readonly signToken: AccountTokens['sign'];
   readonly isAgeing?: AccountTokens['isAgeing'];
+  /** Absent where no keys can be made. */
+  readonly signers?: Signers;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
@@ -87,8 +91,11 @@ export function createNodeVolumes(options: NodeVolumesOptions): NodeVolumes {
   const renewLater = (one: HeldPod, isWell: boolean): void => {
     one.timer?.cancel();
     const isRenewed = [...one.volumes.values()].some((volume) => volume.isRenewed === true);
-    const tokensMs = (one.tokens.renewAtMs() ?? Infinity) - clock.wallMs();
-    const dueMs = Math.min(tokensMs, isRenewed ? REFRESH_MS : Infinity);
+    const atMs = Math.min(
+      one.tokens.renewAtMs() ?? Infinity,
+      one.certificates.renewAtMs() ?? Infinity,
+    );
+    const dueMs = Math.min(atMs - clock.wallMs(), isRenewed ? REFRESH_MS : Infinity);
     if (one.isReleased || (isWell && dueMs === Infinity)) return;
     const waitMs = isWell ? Math.max(0, dueMs) : RETRY_MS;
     one.timer = clock.setTimer(Math.min(waitMs, LONGEST_WAIT_MS), () => refreshSoon(one));
@@ -139,14 +146,24 @@ export function createNodeVolumes(options: NodeVolumesOptions): NodeVolumes {
     for (const one of held.values()) {
       const isNear = one.pod.metadata?.namespace === key.namespace;
       const isMeant = isClaim
-        ? brought !== undefined && one.volumes.size > 0 && claimNamesOf(one.pod).includes(key.name)
-        : key.name === ROOT_CERTIFICATES || fileReferences(one.pod).has(reference(kind, key.name));
-      if (isNear && isMeant) refreshSoon(one);
+        ? isNear &&
+          brought !== undefined &&
+          one.volumes.size > 0 &&
+          claimNamesOf(one.pod).includes(key.name)
+        : (isNear && key.name === ROOT_CERTIFICATES) || refersTo(one.pod, key, fileReferences);
+      if (isMeant) refreshSoon(one);
     }
   };
   for (const pod of objects.podsOnNode(nodeName)) void meetAgain(pod);
   const stopWatching = objects.watch(
-    ['Pod', 'ConfigMap', 'Secret', 'PersistentVolumeClaim'],
+    [
+      'Pod',
+      'ConfigMap',
+      'Secret',
+      'PersistentVolumeClaim',
+      'ClusterTrustBundle',
+      'PodCertificateRequest',
+    ],
     changed,
   );
 
@@ -227,6 +244,7 @@ export function createNodeVolumes(options: NodeVolumesOptions): NodeVolumes {
 const newlyHeld = (pod: Stored<'Pod'>, options: NodeVolumesOptions): HeldPod => ({
   pod,
   tokens: createPodTokens({ ...options, sign: options.signToken }),
+  certificates: createPodCertificates(options),
   volumes: new Map(),
   turn: Promise.resolve(),
   timer: undefined,

@@ -3,20 +3,31 @@
 import type {
   ProjectedVolumeSource,
   ServiceAccountTokenProjection,
-  VolumeProjection,
 } from 'kubernetes-types/core/v1.d.ts';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import { ok } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
+import { CERTIFICATE_PATHS } from '../../../kinds/certificates/certificate-kinds.ts';
+import type {
+  PodCertificateProjection,
+  ProjectedSource,
+} from '../../../kinds/certificates/certificate-kinds.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
+import { certificateRequestName } from '../pod/pod-references.ts';
 import { configMapFiles } from './config-map-files.ts';
 import { downwardFiles } from './downward-files.ts';
 import { secretFiles } from './secret-files.ts';
+import { trustBundleFiles } from './trust-bundle-files.ts';
 import { FILE_MODE, fileInVolume } from './volume-file.ts';
 import type { VolumeFile, VolumeSources } from './volume-file.ts';
 
 const TOKEN_SECONDS = 3_600;
+const CERTIFICATE_PARTS = {
+  credentialBundlePath: ['key', 'chain'],
+  keyPath: ['key'],
+  certificateChainPath: ['chain'],
+} as const;
 
-/** Errors: not-found, invalid, unsupported. */
+/** Errors: not-found, invalid. */
 export function projectedFiles(
   pod: Stored<'Pod'>,
   { sources: parts = [], defaultMode = FILE_MODE }: ProjectedVolumeSource,
@@ -33,22 +44,28 @@ export function projectedFiles(
 
 function filesOf(
   pod: Stored<'Pod'>,
-  part: VolumeProjection,
+  part: ProjectedSource,
   defaultMode: number,
   sources: VolumeSources,
 ): Result<readonly VolumeFile[]> {
-  const { configMap, secret, downwardAPI, serviceAccountToken } = part;
+  const {
+    configMap,
+    secret,
+    downwardAPI,
+    serviceAccountToken,
+    clusterTrustBundle,
+    podCertificate,
+  } = part;
   if (configMap !== undefined) return configMapFiles(pod, { ...configMap, defaultMode }, sources);
   if (secret !== undefined) return secretFiles(pod, { ...secret, defaultMode }, sources);
   if (downwardAPI !== undefined)
     return downwardFiles(pod, { ...downwardAPI, defaultMode }, sources);
   if (serviceAccountToken !== undefined) return tokenFile(pod, serviceAccountToken, defaultMode);
-  const [kind = 'nothing'] = Object.keys(part);
-  const message = `sources of type ${kind} are not supported on this peer; put the certificates into a ConfigMap and project that`;
-  return failed(new SkeinError('unsupported', message));
+  if (clusterTrustBundle !== undefined)
+    return trustBundleFiles(clusterTrustBundle, defaultMode, sources);
+  return podCertificate === undefined ? ok([]) : certificateFiles(pod, podCertificate, defaultMode);
 }
 
-/** Readable only by the users that act as the account, if these are known. */
 function tokenFile(
   pod: Stored<'Pod'>,
   { path, audience = '', expirationSeconds = TOKEN_SECONDS }: ServiceAccountTokenProjection,
@@ -56,16 +73,31 @@ function tokenFile(
 ): Result<readonly VolumeFile[]> {
   const place = fileInVolume(path);
   if (!place.ok) return place;
+  const content = { audience, seconds: expirationSeconds };
+  return ok([{ path: place.value, content, ...privateAccess(pod, defaultMode) }]);
+}
+
+function certificateFiles(
+  pod: Stored<'Pod'>,
+  source: PodCertificateProjection,
+  defaultMode: number,
+): Result<readonly VolumeFile[]> {
+  const request = certificateRequestName(pod, source);
+  const files: VolumeFile[] = [];
+  for (const field of CERTIFICATE_PATHS.filter((one) => (source[one] ?? '') !== '')) {
+    const place = fileInVolume(source[field]!);
+    if (!place.ok) return place;
+    const content = { request, source, parts: CERTIFICATE_PARTS[field] };
+    files.push({ path: place.value, content, ...privateAccess(pod, defaultMode) });
+  }
+  return ok(files);
+}
+
+/** Readable only by the users that act as the pod, if these are known. */
+function privateAccess(pod: Stored<'Pod'>, defaultMode: number): Pick<VolumeFile, 'mode' | 'user'> {
   const user = onlyUser(pod);
-  const isPrivate = user !== undefined || pod.spec?.securityContext?.fsGroup !== undefined;
-  return ok([
-    {
-      path: place.value,
-      content: { audience, seconds: expirationSeconds },
-      mode: isPrivate ? 0o600 : defaultMode,
-      ...(user === undefined ? {} : { user }),
-    },
-  ]);
+  if (user !== undefined) return { mode: 0o600, user };
+  return { mode: pod.spec?.securityContext?.fsGroup === undefined ? defaultMode : 0o600 };
 }
 
 /** The user of all containers, if the manifest sets one. */

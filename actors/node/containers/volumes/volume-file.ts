@@ -2,6 +2,7 @@
 
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
+import type { PodCertificateProjection } from '../../../kinds/certificates/certificate-kinds.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { BroughtVolumes } from './brought-volumes.ts';
 
@@ -11,10 +12,19 @@ export interface TokenWish {
   readonly seconds: number;
 }
 
+/** A key and its certificate, which a signer issues and renews. */
+export interface CertificateWish {
+  /** The name of its PodCertificateRequest. */
+  readonly request: string;
+  readonly source: PodCertificateProjection;
+  /** Which of the two the file holds. */
+  readonly parts: readonly ('key' | 'chain')[];
+}
+
 export interface VolumeFile {
   /** The path inside the volume, such as `tls/key.pem`. */
   readonly path: string;
-  readonly content: Uint8Array | TokenWish;
+  readonly content: Uint8Array | TokenWish | CertificateWish;
   readonly mode: number;
   /** The only user who may read it; if absent, the mode decides. */
   readonly user?: number;
@@ -22,7 +32,7 @@ export interface VolumeFile {
 
 /** The objects from which volumes are planned. */
 export interface VolumeSources {
-  readonly objects: Pick<ObjectView, 'get'>;
+  readonly objects: Pick<ObjectView, 'get' | 'list'>;
   readonly nodeName: string;
   /** Absent where volumes are only directories of this machine. */
   readonly brought?: Pick<BroughtVolumes, 'planFor'>;

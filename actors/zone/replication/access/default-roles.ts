@@ -185,6 +185,9 @@ export const DEFAULT_ROLES: readonly ClusterRole[] = [
   role('system:service-account-issuer-discovery', [
     paths('/.well-known/openid-configuration /openid/v1/jwks'),
   ]),
+  role('system:cluster-trust-bundle-discovery', [
+    rule(READ, 'certificates.k8s.io', 'clustertrustbundles'),
+  ]),
   role('system:node', nodeRules),
   role('skein:peer', peerRules),
   // The answers have only what other rules let them read.
@@ -207,6 +210,7 @@ export const DEFAULT_BINDINGS: readonly ClusterRoleBinding[] = [
   binding('system:basic-user', 'system:authenticated'),
   binding('system:monitoring', 'system:monitoring'),
   binding('system:service-account-issuer-discovery', 'system:serviceaccounts'),
+  binding('system:cluster-trust-bundle-discovery', 'system:serviceaccounts'),
   binding('system:node', 'system:nodes'),
   binding('skein:peer', 'skein:peers'),
   binding('skein:log-search', 'system:authenticated'),

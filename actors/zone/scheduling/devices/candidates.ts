@@ -63,7 +63,7 @@ const toleratesTaint = (
   (key === '' || key === taint.key) &&
   (operator === 'Exists' || (operator === 'Equal' && value === (taint.value ?? '')));
 
-const isTolerated = ({ taints = [] }: Device, { tolerations = [] }: DeviceWish): boolean =>
+const isTolerated = ({ taints }: OfferedDevice, { tolerations = [] }: DeviceWish): boolean =>
   taints.every(
     (taint) => taint.effect === 'None' || tolerations.some((one) => toleratesTaint(one, taint)),
   );
@@ -98,6 +98,6 @@ export function candidatesOf(
         isSelected(wish, offered, whose) &&
         isWhole(offered.device) &&
         hasCapacity(offered.device, wish) &&
-        isTolerated(offered.device, wish),
+        isTolerated(offered, wish),
     );
 }

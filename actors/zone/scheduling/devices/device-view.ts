@@ -32,7 +32,8 @@ export function deviceView(objects: Pick<ObjectView, 'get' | 'list' | 'revision'
       return claims.get(key);
     },
     deviceClass: (name) => objects.get('DeviceClass', '', name),
-    poolsOn: (node) => (pools ??= createPools(objects.list('ResourceSlice')))(node),
+    poolsOn: (node) =>
+      (pools ??= createPools(objects.list('ResourceSlice'), objects.list('DeviceTaintRule')))(node),
     isInUse: (device) => (used ??= devicesInUse(objects)).has(device),
   };
 }

@@ -6,7 +6,7 @@ import type { Stored } from '../../../kinds/kinds.ts';
 import { matchesNodeSelector } from '../../../kinds/pod/node-affinity.ts';
 import type { Selectable } from '../../../kinds/pod/node-affinity.ts';
 import { deviceKey } from '../../../kinds/resource/claim-status-validation.ts';
-import type { Device, DeviceReach } from '../../../kinds/resource/device-kinds.ts';
+import type { Device, DeviceReach, DeviceTaint } from '../../../kinds/resource/device-kinds.ts';
 
 /** A device that can be used on the node in question. */
 export interface OfferedDevice {
@@ -14,6 +14,8 @@ export interface OfferedDevice {
   readonly driver: string;
   readonly pool: string;
   readonly device: Readonly<Device>;
+  /** Its own, and those of rules. */
+  readonly taints: readonly DeviceTaint[];
   /** What says on which nodes it can be used. */
   readonly reach: Readonly<DeviceReach>;
 }
@@ -27,6 +29,7 @@ export interface Pool {
 }
 
 type Slice = Stored<'ResourceSlice'>;
+type Rule = Stored<'DeviceTaintRule'>;
 
 const isWithinReach = (
   { nodeName, nodeSelector, allNodes }: DeviceReach,
@@ -36,16 +39,28 @@ const isWithinReach = (
   (nodeName !== undefined && nodeName === node.name) ||
   (nodeSelector !== undefined && matchesNodeSelector(nodeSelector, node));
 
-function offeredBy({ spec }: Slice, node: Selectable) {
+const taintsByRules = (
+  rules: readonly Rule[],
+  names: Readonly<Record<'driver' | 'pool' | 'device', string>>,
+): readonly DeviceTaint[] =>
+  rules.flatMap(({ spec }) => {
+    if (spec?.deviceSelector === undefined) return [];
+    const { driver = names.driver, pool = names.pool, device = names.device } = spec.deviceSelector;
+    return driver === names.driver && pool === names.pool && device === names.device
+      ? [spec.taint]
+      : [];
+  });
+
+function offeredBy({ spec }: Slice, node: Selectable, rules: readonly Rule[]) {
   const { driver = '', pool, devices = [], perDeviceNodeSelection } = spec ?? {};
   const reachOf = (device: Device): DeviceReach =>
     perDeviceNodeSelection === true ? device : (spec ?? {});
   return devices
     .filter((device) => isWithinReach(reachOf(device), node))
     .map((device): OfferedDevice => {
-      const names = { driver, pool: pool?.name ?? '' };
-      const key = deviceKey({ ...names, device: device.name });
-      return { ...names, key, device, reach: reachOf(device) };
+      const names = { driver, pool: pool?.name ?? '', device: device.name };
+      const taints = [...(device.taints ?? []), ...taintsByRules(rules, names)];
+      return { ...names, key: deviceKey(names), device, taints, reach: reachOf(device) };
     });
 }
 
@@ -57,7 +72,10 @@ interface KnownPool {
 }
 
 /** Sorts the slices once, so that a node only looks at pools that may have something for it. */
-export function createPools(slices: readonly Slice[]): (node: Selectable) => readonly Pool[] {
+export function createPools(
+  slices: readonly Slice[],
+  rules: readonly Rule[] = [],
+): (node: Selectable) => readonly Pool[] {
   const byPool = new Map<string, Slice[]>();
   for (const slice of slices) {
     const name = `${slice.spec?.driver}/${slice.spec?.pool.name}`;
@@ -76,7 +94,7 @@ export function createPools(slices: readonly Slice[]): (node: Selectable) => rea
   }
   return (node) =>
     [...new Set([...(ofNodes.get(node.name) ?? []), ...ofAll])].flatMap((pool) => {
-      const devices = pool.slices.flatMap((slice) => offeredBy(slice, node));
+      const devices = pool.slices.flatMap((slice) => offeredBy(slice, node, rules));
       return devices.length === 0 ? [] : [{ name: pool.name, devices, problem: pool.problem }];
     });
 }

@@ -14,7 +14,9 @@ export interface StoredObjects extends ObjectStore {
 }
 
 const namespaceOf = (kind: KindName): string =>
-  ['Node', 'PersistentVolume', 'StorageClass'].includes(kind) ? '' : 'default';
+  ['ClusterTrustBundle', 'Node', 'PersistentVolume', 'StorageClass'].includes(kind)
+    ? ''
+    : 'default';
 
 /** Names are of the namespace `default`. */
 export function createStoredObjects(): StoredObjects {

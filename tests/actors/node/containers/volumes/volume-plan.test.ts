@@ -116,8 +116,6 @@ describe('containers/volumes/volume-plan', () => {
   });
 
   it('refuses in words what it does not have', () => {
-    const sources = [{ clusterTrustBundle: { name: 'x', path: 'y' } }];
-    assert.match(refusalOf({ projected: { sources } }), /clusterTrustBundle are not supp/);
     assert.match(refusalOf({ nfs: { server: 's', path: '/' } }), /type nfs are not supported/);
   });
 

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import type {
   AllocationResult,
   DeviceClass,
+  DeviceTaintRule,
   ResourceClaim,
   ResourceSlice,
 } from '../../../../../actors/kinds/resource/device-kinds.ts';
@@ -16,6 +17,7 @@ interface Case {
   readonly slices?: readonly ResourceSlice[];
   readonly claims?: readonly ResourceClaim[];
   readonly classes?: readonly DeviceClass[];
+  readonly rules?: readonly DeviceTaintRule[];
   /** Names of devices that others have. */
   readonly used?: readonly string[];
   /** `CLAIM/REQUEST=DEVICE`, or the reason. */
@@ -31,10 +33,10 @@ const selecting = (expression: string) => ({ selectors: [{ cel: { expression } }
 const ANY = `${DRIVER}/numa`;
 const broken = { taints: [{ key: 'broken', value: 'yes', effect: 'NoSchedule' }] };
 
-function outcome({ slices = two, claims = [claim('x')], classes, used = [] }: Case) {
+function outcome({ slices = two, claims = [claim('x')], classes, rules, used = [] }: Case) {
   const known = classes ?? [deviceClass()];
   const inUse = new Set(used.map((name) => `${DRIVER}/n/${name}`));
-  return allocate(claims, createPools(slices)(NODE), {
+  return allocate(claims, createPools(slices, rules)(NODE), {
     deviceClass: (name) => known.find(({ metadata }) => metadata?.name === name),
     isInUse: (key) => inUse.has(key),
   });
@@ -196,6 +198,21 @@ const CASES: readonly Case[] = [
     says: 'a tainted device is left alone',
     slices: [slice([gpu('a', broken), gpu('b')])],
     expected: 'x/gpu=b',
+  },
+  {
+    says: 'a device that a rule taints is left alone',
+    rules: [
+      { spec: { deviceSelector: { driver: DRIVER, device: 'a' }, taint: broken.taints[0]! } },
+    ],
+    expected: 'x/gpu=b',
+  },
+  {
+    says: 'a rule taints nothing without a selector, and nothing of other pools',
+    rules: [
+      { spec: { taint: broken.taints[0]! } },
+      { spec: { deviceSelector: { pool: 'other' }, taint: broken.taints[0]! } },
+    ],
+    expected: 'x/gpu=a',
   },
   {
     says: 'a tainted device goes to whoever tolerates it',

@@ -1,0 +1,102 @@
+// PodCertificateRequest: a node asks a signer for the certificate of one of its pods.
+
+import { column, nameColumn } from '../columns.ts';
+import type { KindDefinition } from '../kind-definition.ts';
+import { SAID_METADATA } from '../kind-definition.ts';
+import { invalid, invalidWithout, required, tooLong } from '../rules/field-errors.ts';
+import type { FieldError } from '../rules/field-errors.ts';
+import { requiredName, unchanged } from '../rules/field-rules.ts';
+import { subdomainProblems } from '../rules/name-rules.ts';
+import type { PodCertificateRequest } from './certificate-kinds.ts';
+import { answerOf, validateAnswer } from './pod-certificate-answer.ts';
+import { requestedKey } from './requested-key.ts';
+import {
+  longestLifeSeconds,
+  SHORTEST_LIFE_SECONDS,
+  USUAL_LIFE_SECONDS,
+  validateSignerName,
+  validateSignerNotes,
+} from './signer-rules.ts';
+
+type Errors = readonly FieldError[];
+
+const UID_LIMIT = 128;
+const REQUEST_LIMIT_BYTES = 10 * 1_024;
+
+const said =
+  (field: 'podName' | 'serviceAccountName' | 'nodeName' | 'signerName') =>
+  ({ spec }: Readonly<PodCertificateRequest>): string =>
+    spec?.[field] ?? '';
+
+export const podCertificateRequestKind: KindDefinition<'PodCertificateRequest'> = {
+  names: {
+    kind: 'PodCertificateRequest',
+    group: 'certificates.k8s.io',
+    version: 'v1',
+    plural: 'podcertificaterequests',
+    singular: 'podcertificaterequest',
+    shortNames: [],
+    categories: [],
+    namespaced: true,
+  },
+  schema: 'certificates.v1.PodCertificateRequest',
+  subresources: ['status'],
+  columns: [
+    nameColumn(),
+    column('PodName', 'The pod that shall have the certificate.', said('podName')),
+    column('ServiceAccountName', 'The account of that pod.', said('serviceAccountName')),
+    column('NodeName', 'The node that asks.', said('nodeName')),
+    column('SignerName', 'Who shall sign.', said('signerName')),
+    column('State', 'What the signer has answered.', (one) => answerOf(one)?.type ?? 'Pending'),
+  ],
+  selectableFields: {
+    'spec.signerName': said('signerName'),
+    'spec.podName': said('podName'),
+    'spec.nodeName': said('nodeName'),
+  },
+  since: 'definitions',
+  strategy: {
+    nameProblems: subdomainProblems,
+    setDefaults: ({ spec }) => {
+      if (spec !== undefined) spec.maxExpirationSeconds ??= USUAL_LIFE_SECONDS;
+    },
+    validate: validateRequest,
+    validateUpdate: (next, old) => unchanged('spec', next.spec, old.spec),
+    validateStatus: validateAnswer,
+    keptByStatus: SAID_METADATA,
+    hasStatus: true,
+    countsGenerations: false,
+  },
+};
+
+function validateRequest({ spec }: Readonly<PodCertificateRequest>): Errors {
+  if (spec === undefined) return [required('spec')];
+  const { signerName = '', maxExpirationSeconds: seconds = USUAL_LIFE_SECONDS } = spec;
+  const longest = longestLifeSeconds(signerName);
+  const range = `must be in the range [${SHORTEST_LIFE_SECONDS}, ${longest}]`;
+  return [
+    ...validateSignerName(signerName, 'spec.signerName'),
+    ...validateSignerNotes(spec.unverifiedUserAnnotations, 'spec.unverifiedUserAnnotations'),
+    ...(['pod', 'serviceAccount', 'node'] as const).flatMap((whose) => [
+      ...requiredName(`spec.${whose}Name`, spec[`${whose}Name`], subdomainProblems),
+      ...validateUid(`spec.${whose}UID`, spec[`${whose}UID`]),
+    ]),
+    ...(seconds < SHORTEST_LIFE_SECONDS || seconds > longest
+      ? [invalid('spec.maxExpirationSeconds', seconds, range)]
+      : []),
+    ...validateKey('spec.stubPKCS10Request', spec.stubPKCS10Request),
+  ];
+}
+
+function validateUid(path: string, uid = ''): Errors {
+  if (uid === '') return [invalid(path, uid, 'must not be empty')];
+  return uid.length > UID_LIMIT ? [tooLong(path, UID_LIMIT)] : [];
+}
+
+function validateKey(path: string, request = ''): Errors {
+  if (Buffer.byteLength(request, 'base64') > REQUEST_LIMIT_BYTES) {
+    return [tooLong(path, REQUEST_LIMIT_BYTES)];
+  }
+  const key = requestedKey(request);
+  return typeof key === 'string' ? [invalidWithout(path, key)] : [];
+}

@@ -1,0 +1,47 @@
+// Validates the name of a signer, and what a pod may ask of one.
+
+import { invalid, required, tooLong } from '../rules/field-errors.ts';
+import type { FieldError } from '../rules/field-errors.ts';
+import { invalidBecause } from '../rules/field-rules.ts';
+import { ANNOTATIONS_LIMIT_BYTES } from '../rules/meta-validation.ts';
+import { qualifiedNameProblems, subdomainProblems } from '../rules/name-rules.ts';
+
+type Errors = readonly FieldError[];
+
+export const SHORTEST_LIFE_SECONDS = 3_600;
+export const USUAL_LIFE_SECONDS = 24 * 3_600;
+
+/** Of a pod's certificate. Signers under Kubernetes' own domain give a day at most. */
+export const longestLifeSeconds = (signer: string): number =>
+  /^([^/]*\.)?kubernetes\.io\//.test(signer) ? USUAL_LIFE_SECONDS : 91 * USUAL_LIFE_SECONDS;
+
+export function validateSignerName(name: string, path: string): Errors {
+  if (name === '') return [required(path)];
+  const slash = name.indexOf('/');
+  const [domain, rest] = [name.slice(0, slash), name.slice(slash + 1)];
+  if (slash < 0 || rest === '' || rest.includes('/')) {
+    const detail =
+      "must be a fully qualified domain and path of the form 'example.com/signer-name'";
+    return [invalid(path, name, detail)];
+  }
+  const problems = [...subdomainProblems(domain), ...subdomainProblems(rest)];
+  if (!domain.includes('.'))
+    problems.push('should be a domain with at least two segments separated by dots');
+  return invalidBecause(path, name, problems);
+}
+
+/** What a pod tells its signer. */
+export function validateSignerNotes(
+  notes: Readonly<Record<string, string>> | undefined,
+  path: string,
+): Errors {
+  const entries = Object.entries(notes ?? {});
+  if (Buffer.byteLength(entries.flat().join('')) > ANNOTATIONS_LIMIT_BYTES) {
+    return [tooLong(path, ANNOTATIONS_LIMIT_BYTES)];
+  }
+  return entries.flatMap(([key]) =>
+    key.includes('/')
+      ? invalidBecause(path, key, qualifiedNameProblems(key.toLowerCase()))
+      : [invalid(path, key, 'must be a domain-prefixed key (such as "acme.io/foo")')],
+  );
+}

@@ -1,0 +1,174 @@
+// Gets the certificates of a pod from their signers, and new ones when the signers say so.
+//
+//   a new key --> PodCertificateRequest --issued--> key and chain --beginRefreshAt--> a new key …
+//
+// Keys are in this process and in the pod's volume, and nowhere else. So a peer that starts again asks again.
+
+import { failed, ok, randomUuid, SkeinError } from '../../../../runtime/index.ts';
+import type { Clock, Random, Result } from '../../../../runtime/index.ts';
+import type { KeyType } from '../../../kinds/certificates/certificate-kinds.ts';
+import { answerOf } from '../../../kinds/certificates/pod-certificate-answer.ts';
+import { USUAL_LIFE_SECONDS } from '../../../kinds/certificates/signer-rules.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
+import { controllerReference } from '../../../kinds/meta/owner-reference.ts';
+import { prepareCreate } from '../../../kinds/write-preparation.ts';
+import type { ObjectView, ObjectWrite } from '../../../objects/objects.ts';
+import type { CertificateWish } from './volume-file.ts';
+
+const KIND = 'PodCertificateRequest';
+/** Answers are pushed. This is for a request that was lost. */
+const LOOK_AGAIN_MS = 60_000;
+/** A signer that has refused is asked again after this time. */
+const ASK_AGAIN_MS = 10 * 60_000;
+
+export interface PodKey {
+  /** PKCS #8, as PEM. */
+  readonly key: string;
+  /** A PKCS #10 request that says nothing but the public key: DER, in base64. */
+  readonly request: string;
+}
+
+/** The port by which a node asks for certificates. */
+export interface Signers {
+  readonly createKey: (type: KeyType) => Promise<PodKey>;
+  readonly write: (write: ObjectWrite) => Promise<Result<unknown>>;
+}
+
+export interface PodCertificatesOptions {
+  /** Absent where no keys can be made. */
+  readonly signers?: Signers;
+  readonly objects: Pick<ObjectView, 'get'>;
+  readonly nodeName: string;
+  readonly clock: Pick<Clock, 'wallMs'>;
+  readonly random: Random;
+}
+
+/** Both as PEM. */
+export interface Credentials {
+  readonly key: string;
+  readonly chain: string;
+}
+
+/** The certificates of one pod. Calls must not overlap. */
+export interface PodCertificates {
+  /**
+   * The newest that holds; asks for another if it is time. Errors: unavailable (no answer yet), forbidden (the signer
+   * has refused), not-found, unsupported, and those of writing.
+   */
+  readonly credentialsFor: (
+    pod: Stored<'Pod'>,
+    wish: CertificateWish,
+  ) => Promise<Result<Credentials>>;
+  /** When to call again; undefined without certificates. */
+  readonly renewAtMs: () => number | undefined;
+}
+
+interface Issued extends Credentials {
+  readonly renewAtMs: number;
+  readonly endsAtMs: number;
+}
+
+interface Held {
+  issued?: Issued;
+  asked?: (PodKey & { readonly atMs: number }) | undefined;
+}
+
+export function createPodCertificates(options: PodCertificatesOptions): PodCertificates {
+  const { clock } = options;
+  const held = new Map<string, Held>();
+  return {
+    credentialsFor: async (pod, wish) => {
+      const one = held.get(wish.request) ?? {};
+      held.set(wish.request, one);
+      const { issued } = one;
+      if (issued !== undefined && issued.renewAtMs > clock.wallMs()) return ok(issued);
+      const next = await obtain(options, pod, wish, one);
+      if (!next.ok) return (issued?.endsAtMs ?? 0) > clock.wallMs() ? ok(issued!) : next;
+      one.issued = next.value;
+      one.asked = undefined;
+      return next;
+    },
+    renewAtMs: () => {
+      const nowMs = clock.wallMs();
+      const times = [...held.values()].map(({ issued, asked }) =>
+        asked === undefined && issued !== undefined ? issued.renewAtMs : nowMs + LOOK_AGAIN_MS,
+      );
+      return times.length === 0 ? undefined : Math.min(...times);
+    },
+  };
+}
+
+/** Takes the next step towards a new certificate, and fails until it is there. */
+async function obtain(
+  options: PodCertificatesOptions,
+  pod: Stored<'Pod'>,
+  wish: CertificateWish,
+  one: Held,
+): Promise<Result<Issued>> {
+  const { signers, objects, clock } = options;
+  const { signerName, keyType } = wish.source;
+  if (signers === undefined) return refusal('unsupported', 'this peer makes no keys for pods');
+  one.asked ??= { ...(await signers.createKey(keyType)), atMs: clock.wallMs() };
+  const { key, request: stub, atMs } = one.asked;
+  const request = objects.get(KIND, pod.metadata?.namespace ?? '', wish.request);
+  const about = `${KIND} "${wish.request}"`;
+  const isCurrent = request?.spec?.stubPKCS10Request === stub;
+  const answer = isCurrent ? answerOf(request) : undefined;
+  if (answer?.type === 'Issued') {
+    const { certificateChain = '', beginRefreshAt = '', notAfter = '' } = request!.status!;
+    // A signer whose clock is behind must not be asked without a pause.
+    const renewAtMs = Math.max(Date.parse(beginRefreshAt), clock.wallMs() + LOOK_AGAIN_MS);
+    return ok({ key, chain: certificateChain, renewAtMs, endsAtMs: Date.parse(notAfter) });
+  }
+  if (answer !== undefined) {
+    if (clock.wallMs() < atMs + ASK_AGAIN_MS) {
+      const why = `${answer.type}, ${answer.reason}: ${answer.message}`;
+      return refusal('forbidden', `signer "${signerName}" has answered ${about} with ${why}`);
+    }
+    one.asked = undefined;
+    return obtain(options, pod, wish, one);
+  }
+  if (!isCurrent) {
+    // Each source has one request, so none pile up. The last one is deleted with its pod.
+    const gone = request && (await signers.write({ type: 'delete', kind: KIND, object: request }));
+    if (gone?.ok === false) return gone;
+    const object = requestFor(options, pod, wish, stub);
+    if (!object.ok) return object;
+    const made = await signers.write({ type: 'create', kind: KIND, object: object.value });
+    if (!made.ok) return made;
+  }
+  return refusal('unavailable', `signer "${signerName}" has not answered ${about} yet`);
+}
+
+function requestFor(
+  { objects, nodeName, clock, random }: PodCertificatesOptions,
+  pod: Stored<'Pod'>,
+  { request: name, source }: CertificateWish,
+  stubPKCS10Request: string,
+): Result<Stored<'PodCertificateRequest'>> {
+  const { namespace = '', name: podName, uid: podUID } = pod.metadata ?? {};
+  const { serviceAccountName = 'default' } = pod.spec ?? {};
+  const account = objects.get('ServiceAccount', namespace, serviceAccountName);
+  if (account === undefined) {
+    return refusal('not-found', `serviceaccounts "${serviceAccountName}" not found`);
+  }
+  const spec = {
+    signerName: source.signerName,
+    podName,
+    podUID,
+    serviceAccountName,
+    serviceAccountUID: account.metadata?.uid,
+    nodeName,
+    nodeUID: objects.get('Node', '', nodeName)?.metadata?.uid ?? '',
+    maxExpirationSeconds: source.maxExpirationSeconds ?? USUAL_LIFE_SECONDS,
+    unverifiedUserAnnotations: source.userAnnotations ?? {},
+    stubPKCS10Request,
+  };
+  const metadata = { name, namespace, ownerReferences: [controllerReference('Pod', pod)] };
+  const creation = { nowMs: clock.wallMs(), uid: randomUuid(random) };
+  const prepared = prepareCreate(KIND, { metadata, spec }, creation);
+  return prepared.ok ? ok(prepared.object) : refusal('invalid', prepared.message);
+}
+
+const refusal = (code: SkeinError['code'], message: string): Result<never> =>
+  failed(new SkeinError(code, message));
