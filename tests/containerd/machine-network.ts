@@ -69,6 +69,7 @@ export async function apartNetworks(
   const wire = `${name}-wire`;
   const places = Array.from({ length: count }, (_, i) => i + 1);
   await ip('netns', 'add', wire);
+  await ip('-n', wire, 'link', 'set', 'lo', 'up');
   await ip('-n', wire, 'link', 'add', 'bridge', 'type', 'bridge');
   await ip('-n', wire, 'link', 'set', 'bridge', 'up');
   await ip('-n', wire, 'address', 'add', '10.90.0.254/24', 'dev', 'bridge');
