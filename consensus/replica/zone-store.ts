@@ -130,4 +130,7 @@ function tooOld(ageMs: number, maxAgeMs: number): SkeinError {
 }
 
 const silent = (code: 'timeout' | 'unavailable'): SkeinError =>
-  new SkeinError(code, "this peer's replica of the zone's log did not answer: it has stopped");
+  new SkeinError(
+    code,
+    "this peer's replica of the zone's log did not answer: it has stopped, or is overloaded",
+  );
