@@ -45,7 +45,7 @@ describe('a storage driver at a real peer', function () {
     sidecars?.close();
     driver?.stop();
     if (directory === undefined) return;
-    assert.deepEqual(mountsBelow(directory), []);
+    assert.deepEqual(await mountsBelow(directory), []);
     rmSync(directory, { recursive: true });
   });
 

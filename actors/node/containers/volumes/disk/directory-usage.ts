@@ -11,8 +11,8 @@ const BLOCK_BYTES = 512;
  * Files that disappear during the count are skipped, and so is what is mounted there: it takes no space here, and may
  * never answer.
  */
-export const directoryUsage = (path: string): Promise<DirectoryUsage> =>
-  measure(path, new Set(mountsBelow(path)));
+export const directoryUsage = async (path: string): Promise<DirectoryUsage> =>
+  measure(path, new Set(await mountsBelow(path)));
 
 async function measure(path: string, mounts: ReadonlySet<string>): Promise<DirectoryUsage> {
   const found = mounts.has(path) ? undefined : await lstat(path).catch(() => undefined);

@@ -31,8 +31,8 @@ const mountAt = (mounts: readonly MountPoint[], path: string): MountPoint | unde
  * Where the path enters a file system that is neither that of the machine's root, nor that of `home`, nor in memory;
  * undefined if it enters none. Follows links.
  */
-export function distantMount(path: string, home: string): string | undefined {
-  const mounts = readMounts();
+export async function distantMount(path: string, home: string): Promise<string | undefined> {
+  const mounts = await readMounts();
   const near = new Set(['/', mountAt(mounts, home)?.target]);
   let at = '/';
   let links = 0;

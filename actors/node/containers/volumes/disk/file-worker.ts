@@ -36,7 +36,7 @@ export function createFileWorker(
   };
   return async (task) => {
     const path = task.type === 'sub-path' ? join(task.root, task.subPath) : task.path;
-    const mount = distantMount(path, home);
+    const mount = await distantMount(path, home);
     if (mount === undefined) return doFileTask(task);
     // Another process would only wait beside them.
     if (left.has(mount)) throw silent(mount);

@@ -1,7 +1,7 @@
 // Mounts that this peer makes for pods: tmpfs, and single paths bound in place. Linux, as root.
 
 import { execFile } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { sep } from 'node:path';
 import { promisify } from 'node:util';
 import { runWithin } from './limited-program.ts';
@@ -17,25 +17,40 @@ export interface MountPoint {
   readonly type: string;
 }
 
-/** All that this process sees, in the order in which they were mounted. None on other systems than Linux. */
-export function readMounts(): readonly MountPoint[] {
+let lastRead: Promise<unknown> = Promise.resolve();
+let nextRead: Promise<readonly MountPoint[]> | undefined;
+
+/**
+ * All that this process sees, in the order in which they were mounted. None on other systems than Linux.
+ *
+ * The kernel lets nobody read while anybody mounts, which takes seconds where many containers start on a busy machine.
+ * So one thread waits for it, and all who ask meanwhile share the next read.
+ */
+export function readMounts(): Promise<readonly MountPoint[]> {
+  nextRead ??= lastRead.then(() => {
+    nextRead = undefined;
+    return readTable();
+  });
+  lastRead = nextRead.catch(() => undefined);
+  return nextRead;
+}
+
+async function readTable(): Promise<readonly MountPoint[]> {
   if (process.platform !== 'linux') return [];
-  return readFileSync('/proc/self/mountinfo', 'utf8')
-    .split('\n')
-    .flatMap((line) => {
-      const [place, source = ''] = line.split(' - ');
-      const target = place!.split(' ')[4];
-      if (target === undefined) return [];
-      return [{ target: target.replace(/\\(\d{3})/g, unescaped), type: source.split(' ')[0]! }];
-    });
+  return (await readFile('/proc/self/mountinfo', 'utf8')).split('\n').flatMap((line) => {
+    const [place, source = ''] = line.split(' - ');
+    const target = place!.split(' ')[4];
+    if (target === undefined) return [];
+    return [{ target: target.replace(/\\(\d{3})/g, unescaped), type: source.split(' ')[0]! }];
+  });
 }
 
 const unescaped = (_: string, octal: string): string =>
   String.fromCharCode(Number.parseInt(octal, 8));
 
 /** The mounts at `path` and below, the deepest first. */
-export const mountsBelow = (path: string): readonly string[] =>
-  readMounts()
+export const mountsBelow = async (path: string): Promise<readonly string[]> =>
+  (await readMounts())
     .map(({ target }) => target)
     .filter((target) => target === path || target.startsWith(`${path}${sep}`))
     .toReversed();
@@ -64,7 +79,7 @@ const UNMOUNT_LIMIT_MS = 20_000;
 
 /** Unmounts all of them, even while they are in use. Throws with the message of umount(8). */
 export async function unmountBelow(path: string): Promise<void> {
-  for (const target of mountsBelow(path)) {
+  for (const target of await mountsBelow(path)) {
     const words = ['--no-canonicalize', '--lazy', target];
     const done = await runWithin(UNMOUNT_LIMIT_MS, 'umount', words);
     if (!done.ok) throw done.error;

@@ -53,7 +53,7 @@ export function createNodeVolumeDisk(options: NodeVolumeDiskOptions): VolumeDisk
   const openMemory = async (): Promise<boolean> => {
     await makePassage(directory, memory);
     if (options.memory !== undefined) return true;
-    if (mountsBelow(memory).includes(memory)) return true;
+    if ((await mountsBelow(memory)).includes(memory)) return true;
     if (!mayMount()) return false;
     try {
       await mountMemory(memory, undefined);
@@ -80,7 +80,7 @@ export function createNodeVolumeDisk(options: NodeVolumeDiskOptions): VolumeDisk
       attempt(async () => {
         const path = join(await podIn(pods, place.podUid), place.volume);
         // It is in memory already, or the pod has mounted something there, whose server may not answer.
-        if (mountsBelow(path).includes(path)) return path;
+        if ((await mountsBelow(path)).includes(path)) return path;
         const isNew = (await mkdir(path, { recursive: true })) !== undefined;
         if (plan.isMemory && mayMount()) {
           await mountEmpty(path, plan, log);

@@ -31,7 +31,7 @@ export const createNodeVolumeMounts = (directory: string, log: Logger): VolumeMo
       if (refused !== undefined) return failed(new SkeinError('unsupported', refused));
       const path = join(places, id);
       try {
-        if (mountsBelow(path).includes(path)) return ok(path);
+        if ((await mountsBelow(path)).includes(path)) return ok(path);
         await makePassage(directory, places, path);
       } catch (error) {
         return failed(asSkeinError(error));
@@ -45,7 +45,7 @@ export const createNodeVolumeMounts = (directory: string, log: Logger): VolumeMo
     unmount: async (id) => {
       const path = join(places, id);
       try {
-        for (const target of mountsBelow(path)) {
+        for (const target of await mountsBelow(path)) {
           const done = await unmount(target, log);
           if (!done.ok) return done;
         }

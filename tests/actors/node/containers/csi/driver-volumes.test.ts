@@ -159,11 +159,11 @@ describe('volumes of storage drivers', () => {
     await begin();
     brought = open();
   });
-  afterEach(() => {
+  afterEach(async () => {
     brought.close();
     sidecars.close();
     driver.stop();
-    assert.deepEqual(mountsBelow(directory), []);
+    assert.deepEqual(await mountsBelow(directory), []);
     rmSync(directory, { recursive: true });
   });
 

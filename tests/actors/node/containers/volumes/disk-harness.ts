@@ -45,7 +45,7 @@ export function makeDiskHarness(isMounted = true): DiskHarness {
     close: async () => {
       for (const uid of valueOf(await disk.pods())) valueOf(await disk.remove(uid));
       await disk.close();
-      assert.deepEqual(mountsBelow(outside), []);
+      assert.deepEqual(await mountsBelow(outside), []);
       assert.ok(!existsSync(directory), 'the disk leaves an empty directory');
       rmSync(outside, { recursive: true });
     },

@@ -44,8 +44,8 @@ describe('containers/volumes/volume-mounts', () => {
     directory = mkdtempSync(join(tmpdir(), 'skein-mounts-'));
     mounts = createNodeVolumeMounts(directory, log);
   });
-  afterEach(() => {
-    assert.deepEqual(mountsBelow(directory), []);
+  afterEach(async () => {
+    assert.deepEqual(await mountsBelow(directory), []);
     rmSync(directory, { recursive: true, force: true });
   });
 
@@ -63,7 +63,7 @@ describe('containers/volumes/volume-mounts', () => {
   it('have a source that is never taken for an option', async () => {
     const wanted = { id: 'a', type: 'tmpfs', source: '--help', options: [] };
     const path = valueOf(await mounts.mount(wanted));
-    assert.deepEqual(mountsBelow(path), [path]);
+    assert.deepEqual(await mountsBelow(path), [path]);
     valueOf(await mounts.unmount('a'));
   });
 

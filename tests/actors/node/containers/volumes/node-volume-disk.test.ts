@@ -93,11 +93,11 @@ describe('containers/volumes/disk', () => {
       needsMounts(this);
       const { disk, directory, reopen } = harness;
       const path = valueOf(await disk.writeFiles(place, [file('key', 's')], true));
-      assert.deepEqual(mountsBelow(directory), [join(directory, 'memory')]);
+      assert.deepEqual(await mountsBelow(directory), [join(directory, 'memory')]);
       assert.ok(path.startsWith(join(directory, 'memory')));
       const again = valueOf(await reopen().writeFiles(place, [file('key', 's')], true));
       assert.equal(again, path);
-      assert.equal(mountsBelow(directory).length, 1);
+      assert.equal((await mountsBelow(directory)).length, 1);
       valueOf(await disk.remove(place.podUid));
       assert.deepEqual(readdirSync(join(directory, 'memory')), []);
     });

@@ -1,0 +1,14 @@
+// The table of mounts is read beside the peer's own thread, and once for all who ask together.
+
+import assert from 'node:assert/strict';
+import { readMounts } from '../../../../../actors/node/containers/volumes/disk/mount-table.ts';
+
+describe('the table of mounts', () => {
+  it('is read once for all who ask together, and anew for whoever asks after the read has begun', async () => {
+    const together = [readMounts(), readMounts()];
+    await new Promise(setImmediate);
+    const [one, other, later] = await Promise.all([...together, readMounts()]);
+    assert.equal(one, other);
+    assert.notEqual(later, one);
+  });
+});
