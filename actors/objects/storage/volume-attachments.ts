@@ -17,3 +17,9 @@ export function attachmentName({ spec }: Stored<'PersistentVolume'>, node: strin
   const { volumeHandle = '', driver = '' } = spec?.csi ?? {};
   return `csi-${createHash('sha256').update(`${volumeHandle}${driver}${node}`).digest('hex')}`;
 }
+
+/** Whether the zone has made an attachment of this name. Those of users stay until these delete them. */
+export const isAttachmentName = (name: string): boolean => /^csi-[0-9a-f]{64}$/.test(name);
+
+/** The annotation of a CSINode that a peer has made for its Node. Those of users stay until these delete them. */
+export const MADE_BY_NODE = 'skein.dev/made-by-node';

@@ -7,6 +7,7 @@ import type { Stored } from '../../../kinds/kinds.ts';
 import { sameValue } from '../../../kinds/rules/field-rules.ts';
 import { prepareCreate } from '../../../kinds/write-preparation.ts';
 import type { Objects, ObjectWrite } from '../../../objects/objects.ts';
+import { MADE_BY_NODE } from '../../../objects/storage/volume-attachments.ts';
 import type { DriverOnNode, DriverRegister } from './csi-driver.ts';
 
 export interface CsiNodeOptions {
@@ -49,7 +50,8 @@ export function createCsiNode({
     const known = view.get('CSINode', '', nodeName);
     if (known === undefined) {
       if (drivers.length === 0) return [];
-      const object = { metadata: { name: nodeName }, spec: { drivers: [...drivers] } };
+      const metadata = { name: nodeName, annotations: { [MADE_BY_NODE]: 'true' } };
+      const object = { metadata, spec: { drivers: [...drivers] } };
       const moment = { nowMs: clock.wallMs(), uid: randomUuid(random) };
       const prepared = prepareCreate('CSINode', object, moment);
       if (!prepared.ok) throw new SkeinError('invalid', prepared.message);

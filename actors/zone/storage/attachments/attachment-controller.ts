@@ -13,7 +13,12 @@ import { prepareCreate } from '../../../kinds/write-preparation.ts';
 import { randomUuid } from '../../../../runtime/index.ts';
 import { isEnding } from '../../../objects/finalizers.ts';
 import type { ObjectChange, ObjectView, ObjectWrite } from '../../../objects/objects.ts';
-import { attachmentName, needsAttachment } from '../../../objects/storage/volume-attachments.ts';
+import {
+  attachmentName,
+  isAttachmentName,
+  MADE_BY_NODE,
+  needsAttachment,
+} from '../../../objects/storage/volume-attachments.ts';
 import {
   heldElsewhere,
   holdersOf,
@@ -67,15 +72,16 @@ function reconcileAttachments(view: ObjectView, name: string, moment: Moment): P
       ? []
       : [{ type: 'update', kind: 'PersistentVolume', object: volume }];
   const known = view.list('VolumeAttachment').filter((one) => volumeNameOf(one) === name);
+  const own = known.filter((one) => !isEnding(one) && isAttachmentName(one.metadata?.name ?? ''));
   if (volume === undefined || !needsAttachment(view, volume)) {
     // Nobody can mount it any more.
-    return { writes: [...freed, ...known.filter((one) => !isEnding(one)).map(deletion)] };
+    return { writes: [...freed, ...own.map(deletion)] };
   }
   const users = usersOf(view, volume);
   const wanted = new Set(users.map(({ spec }) => spec?.nodeName ?? ''));
   const isFree = (node: string): boolean =>
     !wanted.has(node) && (!holdersOf(volume).includes(node) || isCutOff(view, volume, node));
-  const over = known.filter((one) => !isEnding(one) && isFree(one.spec?.nodeName ?? ''));
+  const over = own.filter((one) => isFree(one.spec?.nodeName ?? ''));
   const attached = new Set(known.map(({ spec }) => spec?.nodeName ?? ''));
   const missing = [...wanted].filter((node) => !attached.has(node)).sort();
   const writes: ObjectWrite[] = [...freed, ...over.map(deletion)];
@@ -133,7 +139,7 @@ function reconcileNode(view: ObjectView, name: string): Plan {
   const isNeeded =
     view.get('Node', '', name) !== undefined ||
     view.list('VolumeAttachment').some(({ spec }) => spec?.nodeName === name);
-  return object === undefined || isNeeded
+  return object?.metadata?.annotations?.[MADE_BY_NODE] === undefined || isNeeded
     ? NO_PLAN
     : { writes: [{ type: 'delete', kind: 'CSINode', object }] };
 }

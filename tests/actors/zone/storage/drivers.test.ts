@@ -1,6 +1,7 @@
 // Volumes of storage drivers in a zone: who makes them, where pods go, and what is attached to which node.
 
 import assert from 'node:assert/strict';
+import { MADE_BY_NODE } from '../../../../actors/objects/storage/volume-attachments.ts';
 import type { PersistentVolume } from 'kubernetes-types/core/v1.d.ts';
 import type { CSIDriverSpec } from 'kubernetes-types/storage/v1.d.ts';
 import { claimingPod, createStorageCluster, testClaim } from './storage-cluster.ts';
@@ -154,6 +155,33 @@ describe('volumes of storage drivers in a zone', () => {
     // What was said counts, though the Node may be deleted now.
     const { annotations = {} } = cluster.volumeOf('data')!.metadata!;
     assert.equal(annotations[MOUNTED_ON], undefined);
+  });
+
+  it('leave no CSINode of a node that has gone, but one that a user has made', async () => {
+    const cluster = await createDisks(6);
+    const names = () =>
+      cluster
+        .eye()
+        .objects.view.list('CSINode')
+        .map(({ metadata }) => metadata?.name);
+    const spec = { drivers: [] };
+    await cluster.create('CSINode', { metadata: { name: 'by-hand', uid: 'by-hand' }, spec });
+    await cluster.until('it is there', () => names().includes('by-hand'));
+    const annotations = { [MADE_BY_NODE]: 'true' };
+    await cluster.create('CSINode', { metadata: { name: 'gone', uid: 'gone', annotations }, spec });
+    await cluster.run(3_000);
+    assert.deepEqual(names(), ['by-hand', ...NODES.toSorted()]);
+  });
+
+  it('leave an attachment alone that a user has made', async () => {
+    const cluster = await createDisks(7);
+    const spec = { attacher: DRIVER, nodeName: 'one', source: { persistentVolumeName: 'none' } };
+    await cluster.create('VolumeAttachment', {
+      metadata: { name: 'by-hand', uid: 'by-hand' },
+      spec,
+    });
+    await cluster.run(3_000);
+    assert.deepEqual(attachments(cluster), ['none one']);
   });
 
   it('go only where their driver is, and are no more than it can have there', async () => {
