@@ -54,8 +54,10 @@ func TestMain(m *testing.M) {
 
 func TestE2E(t *testing.T) { e2e.RunE2ETests(t) }
 END
-go test -c -vet=off -ldflags='-s -w' -o e2e.test .
-go build -ldflags="-s -w -X k8s.io/component-base/version.gitVersion=v$version" -o "$directory/" \
+# Cases choose what they send by this version.
+flags="-s -w -X k8s.io/component-base/version.gitVersion=v$version"
+go test -c -vet=off -ldflags="$flags" -o e2e.test .
+go build -ldflags="$flags" -o "$directory/" \
   github.com/onsi/ginkgo/v2/ginkgo k8s.io/kubernetes/cmd/kubectl k8s.io/sample-apiserver \
   k8s.io/kubernetes/test/images/{agnhost,nonewprivs,regression-issue-74839}
 cp -r --no-preserve=mode "$source"/test/images/{agnhost/porter,kitten,nautilus} "$directory"

@@ -27,6 +27,7 @@ export const IMAGE_PACKAGES = [
   { name: 'curl', holds: '/usr/bin/curl' },
   { name: 'etcd-server', holds: '/usr/bin/etcd' },
   { name: 'netcat-openbsd', holds: '/usr/bin/nc.openbsd' },
+  { name: 'wget', holds: '/usr/bin/wget' },
 ];
 
 /** Each fills a directory; `home` has what was built of the suite. */
@@ -154,7 +155,7 @@ async function writeBusybox(root: string): Promise<void> {
 }
 
 async function writeTools(root: string, home: string): Promise<void> {
-  for (const name of ['curl', 'dig', 'getent', 'ip', 'nslookup', 'ss', 'timeout']) {
+  for (const name of ['curl', 'dig', 'getent', 'ip', 'nslookup', 'ss', 'timeout', 'wget']) {
     await copyLinked(`/usr/bin/${name}`, root, `usr/bin/${name}`);
   }
   await copyLinked('/usr/bin/nc.openbsd', root, 'usr/bin/nc');
