@@ -24,7 +24,6 @@ import type { RegistrationOptions } from '../node/containers/node-status/node-re
 import { createNodeDevices } from '../node/containers/devices/node-devices.ts';
 import { localProvisioner } from '../node/containers/volumes/local-provisioner.ts';
 import { createNodeVolumes } from '../node/containers/volumes/node-volumes.ts';
-import type { Signers } from '../node/containers/volumes/pod-certificates.ts';
 import { API_SERVICE, CLUSTER_DOMAIN } from '../objects/cluster-addresses.ts';
 import { reservedIn } from '../objects/network/reserved-addresses.ts';
 import { troubleWithPods } from '../objects/network/range-choice.ts';
@@ -62,6 +61,7 @@ import { shareImages, spawnKeptImages } from './image-sharing.ts';
 import { createLateWriter } from './late-writes.ts';
 import { obeyPolicies } from './pod-policies.ts';
 import { joinPods, openPodNetwork, spawnPodNetwork } from './pod-network.ts';
+import { signersBy } from './pod-signers.ts';
 import { spawnRouting } from './routing-work.ts';
 import { supervision } from './supervision.ts';
 import { openBroughtVolumes } from './volume-bringers.ts';
@@ -74,7 +74,6 @@ import { endpointHealthActor } from '../node/telemetry/endpoint-health-actor.ts'
 import { nodeFactsActor } from '../node/telemetry/node-facts-actor.ts';
 import { priceActor } from '../node/telemetry/price-actor.ts';
 import { createUsageCollection } from '../node/telemetry/usage-collection.ts';
-import { failed, SkeinError } from '../../runtime/index.ts';
 import type { Clock, Result } from '../../runtime/index.ts';
 
 /** Takes addresses and starts to register the Node. Resolves with undefined if the peer ended before. */
@@ -391,16 +390,4 @@ export function spawnDuties(
     const definition = fromItsLevelOn(duty, store);
     system.spawn(`duty-${definition.name}`, dutyActor, { definition, store, mesh }, supervision);
   }
-}
-
-function signersBy(createKey: Signers['createKey'], { store, objects }: OpenedParts): Signers {
-  const why =
-    'not all peers of this zone know podcertificaterequests yet: update them, then run `skein upgrade finish`';
-  return {
-    createKey,
-    write: async (write) =>
-      speaks(store.view, 'definitions')
-        ? objects.write([write])
-        : failed(new SkeinError('unsupported', why)),
-  };
 }

@@ -8,7 +8,8 @@ import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import { builtInKinds } from '../../../actors/kinds/served-kinds.ts';
 import type { ServedKind } from '../../../actors/kinds/served-kinds.ts';
 import { levelKey, NEWEST_LEVEL } from '../../../consensus/index.ts';
-import { manifest, triedKinds } from '../kinds/manifests.ts';
+import { AUTHORITY, requestSpec } from '../kinds/certificates/pod-signer.ts';
+import { DER, manifest, triedKinds } from '../kinds/manifests.ts';
 import type { TriedKind } from '../kinds/manifests.ts';
 import { deploymentManifest, podManifest, serviceManifest } from '../kinds/plain-manifests.ts';
 import { GEESE } from '../kinds/custom/sample-definitions.ts';
@@ -63,6 +64,8 @@ const GOOD: Readonly<Record<string, object>> = {
   ClusterRoleBinding: { roleRef },
   CustomResourceDefinition: GEESE,
   StorageVersionMigration: { spec: { resource: { resource: 'pods' } } },
+  ClusterTrustBundle: { spec: { trustBundle: AUTHORITY } },
+  PodCertificateRequest: { spec: requestSpec(DER) },
   '/Event': { involvedObject: regarding, reason: 'Seen' },
   'events.k8s.io/Event': {
     eventTime: '2026-11-22T12:00:00.000000Z',

@@ -11,7 +11,7 @@ const template = (spec: object = {}) => ({
 const selected = { selector: { matchLabels: { app: 'web' } }, template: template() };
 
 /** A request for the name `web`, with a key that nobody kept. */
-const DER =
+export const DER =
   'MIGNMEECAQAwDjEMMAoGA1UEAwwDd2ViMCowBQYDK2VwAyEA7BeQSLeH6UoUOUpvB46Cs6s1/HK0' +
   'i/H0VKlEGMqh2imgADAFBgMrZXADQQDw9EInD5q5X0HAyam+akfYcHEUV8c5ij0f7xiHwoGvDiTP' +
   'Jlk99BfeVQEGpwdkayAmoEqLVTwtqeyaSui6bHsM';

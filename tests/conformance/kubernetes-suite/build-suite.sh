@@ -55,7 +55,9 @@ func TestMain(m *testing.M) {
 func TestE2E(t *testing.T) { e2e.RunE2ETests(t) }
 END
 # Cases choose what they send by this version.
-flags="-s -w -X k8s.io/component-base/version.gitVersion=v$version"
+IFS=. read -r major minor _ <<< "$version"
+git=k8s.io/component-base/version.git
+flags="-s -w -X ${git}Version=v$version -X ${git}Major=$major -X ${git}Minor=$minor"
 go test -c -vet=off -ldflags="$flags" -o e2e.test .
 go build -ldflags="$flags" -o "$directory/" \
   github.com/onsi/ginkgo/v2/ginkgo k8s.io/kubernetes/cmd/kubectl k8s.io/sample-apiserver \

@@ -58,3 +58,14 @@ export const requestSpec = (stubPKCS10Request: string) => ({
   nodeUID: 'uid-node-a',
   stubPKCS10Request,
 });
+
+/** The certificate of an authority whose key nobody kept. */
+export const AUTHORITY = pemText({
+  type: 'CERTIFICATE',
+  body:
+    'MIIBCzCBvqADAgECAhQhhVk8uY2ySiVmvh36RvhECYCacjAFBgMrZXAwDDEKMAgGA1UEAwwBYTAe' +
+    'Fw0yNjEyMjUxOTI3MTlaFw0yNjEyMjYxOTI3MTlaMAwxCjAIBgNVBAMMAWEwKjAFBgMrZXADIQBZ' +
+    'kI5q+HRhbcSDN9MGViM/QWz6FvT1v0M/60PuLz6MUKMyMDAwDwYDVR0TAQH/BAUwAwEB/zAdBgNV' +
+    'HQ4EFgQUIPvaOXKz6fTQdsWOEhqrYGYqryYwBQYDK2VwA0EAFHDtf080352upDYkfncbEgb6Ay0G' +
+    'arS5VoFGiwV/0gxe++OGkwi5KuvzfvjtZwuaVKbUqxI6jjgCc8btDw+NDQ==',
+});
