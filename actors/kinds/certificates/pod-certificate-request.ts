@@ -71,7 +71,7 @@ export const podCertificateRequestKind: KindDefinition<'PodCertificateRequest'> 
 
 function validateRequest({ spec }: Readonly<PodCertificateRequest>): Errors {
   if (spec === undefined) return [required('spec')];
-  const { signerName = '', maxExpirationSeconds: seconds = USUAL_LIFE_SECONDS } = spec;
+  const { signerName, maxExpirationSeconds: seconds = USUAL_LIFE_SECONDS } = spec;
   const longest = longestLifeSeconds(signerName);
   const range = `must be in the range [${SHORTEST_LIFE_SECONDS}, ${longest}]`;
   return [

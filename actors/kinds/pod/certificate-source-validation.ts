@@ -21,7 +21,7 @@ export function validateBundleSource(
   source: Readonly<ClusterTrustBundleProjection>,
   path: string,
 ): Errors {
-  const { path: file = '' } = source;
+  const { path: file } = source;
   return [
     ...validateBundleChoice(source, path),
     ...(file === '' ? [required(`${path}.path`)] : validateFile(`${path}.path`, file)),
@@ -57,7 +57,7 @@ export function validateCertificateSource(
   source: Readonly<PodCertificateProjection>,
   path: string,
 ): Errors {
-  const { signerName = '', keyType, userAnnotations } = source;
+  const { signerName, keyType, userAnnotations } = source;
   const files = CERTIFICATE_PATHS.filter((field) => (source[field] ?? '') !== '');
   const some = 'specify at least one of credentialBundlePath, keyPath, and certificateChainPath';
   return [
@@ -71,7 +71,7 @@ export function validateCertificateSource(
 }
 
 function validateLife(
-  { signerName = '', maxExpirationSeconds: seconds }: Readonly<PodCertificateProjection>,
+  { signerName, maxExpirationSeconds: seconds }: Readonly<PodCertificateProjection>,
   path: string,
 ): Errors {
   const longest = longestLifeSeconds(signerName);

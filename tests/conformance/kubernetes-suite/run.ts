@@ -65,7 +65,7 @@ async function runSuite(zone: MachineZone): Promise<number> {
     '--dump-logs-on-failure=false',
   ];
   const env = { ...process.env, KUBE_TEST_REPO_LIST: registries };
-  const [code] = await once(spawn(program!, words, { stdio: 'inherit', env }), 'close');
+  const [code] = await once(spawn(program, words, { stdio: 'inherit', env }), 'close');
   return (code as number | null) ?? 1;
 }
 

@@ -50,6 +50,7 @@ describe('a PodCertificateRequest', () => {
   }
 
   it('has a key that can sign, and a life within bounds', async () => {
+    assert.match(of({}), /spec.signerName: Required value/);
     assert.match(of(requestSpec('AAAA')), /must be a valid PKCS#10 CSR/);
     const { request } = await createPodKey('ED25519');
     const other = Buffer.from(request, 'base64');
@@ -82,6 +83,8 @@ describe('a projected volume', () => {
   const wish = { signerName: SIGNER, keyType: 'ED25519', keyPath: 'key' };
   const cases: readonly (readonly [object, RegExp])[] = [
     [{ podCertificate: wish }, /^$/],
+    [{ podCertificate: {} }, /signerName: Required value/],
+    [{ clusterTrustBundle: { name: 'a' } }, /path: Required value/],
     [{ podCertificate: { ...wish, maxExpirationSeconds: 3_599 } }, /must be >= 3600/],
     [{ podCertificate: { ...wish, maxExpirationSeconds: 7_862_401 } }, /must be <= 7862400/],
     [{ podCertificate: { ...wish, keyType: 'DSA' } }, /keyType: Unsupported value/],
