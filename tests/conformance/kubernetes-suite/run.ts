@@ -61,6 +61,7 @@ async function runSuite(zone: MachineZone): Promise<number> {
     `--kubeconfig=${join(zone.directoryOf(peer!), 'kubeconfig')}`,
     `--kubectl-path=${join(home, 'kubectl')}`,
     '--provider=skeleton',
+    `--num-nodes=${zone.names.length}`,
     // What it would gather is the kubelet's.
     '--dump-logs-on-failure=false',
   ];
