@@ -54,7 +54,8 @@ export async function containerMounts(
       return wrongMode(wanted.name, 'is a block device: use volumeDevices');
     }
     if (volume.claim !== undefined && sources.user !== undefined) {
-      const access = claimAccess(pod, sources.user, volume.isShared?.() === true);
+      const owner = ownerOf(pod, wanted.name, sources.user);
+      const access = claimAccess(pod, owner, volume.isShared?.() === true);
       const opened = await sources.disk.openClaim(pod.metadata?.uid ?? '', volume.claim, access);
       if (!opened.ok) return opened;
     }
@@ -69,6 +70,23 @@ export async function containerMounts(
     });
   }
   return ok(mounts);
+}
+
+/**
+ * Who gets the files of a claim: the user that its containers run as, which is the pod's own unless they say `runAsUser`.
+ * Nobody if they name several, since each would take the files from the others.
+ */
+function ownerOf({ spec }: Stored<'Pod'>, volume: string, own: PodUser): PodUser | undefined {
+  const whole = spec?.securityContext;
+  const users = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])]
+    .filter(({ volumeMounts = [] }) => volumeMounts.some(({ name }) => name === volume))
+    .map(({ securityContext }) => ({
+      uid: securityContext?.runAsUser ?? whole?.runAsUser ?? own.uid,
+      gid: securityContext?.runAsGroup ?? whole?.runAsGroup ?? own.gid,
+    }));
+  const [first] = users;
+  if (first === undefined || users.some(({ uid }) => uid === own.uid)) return own;
+  return users.every(({ uid }) => uid === first.uid) ? first : undefined;
 }
 
 const wrongMode = (name: string, why: string): Result<never> =>

@@ -1,0 +1,52 @@
+// Who gets the files of a claim where each pod has a user of its own.
+
+import assert from 'node:assert/strict';
+import type { PodSecurityContext } from 'kubernetes-types/core/v1.d.ts';
+import { containerMounts } from '../../../../../actors/node/containers/volumes/container-mounts.ts';
+import type { MountSources } from '../../../../../actors/node/containers/volumes/container-mounts.ts';
+import type {
+  PodUser,
+  VolumeDisk,
+} from '../../../../../actors/node/containers/volumes/volume-disk.ts';
+import { ok } from '../../../../../runtime/index.ts';
+import { valueOf } from '../driver-compliance.ts';
+
+const OWN = { uid: 400_000, gid: 400_000 };
+
+/** `users` has the `runAsUser` of each container that mounts the claim. */
+async function ownerOf(
+  securityContext: PodSecurityContext,
+  ...users: readonly (number | undefined)[]
+): Promise<PodUser | undefined> {
+  const containers = users.map((runAsUser, index) => ({
+    name: `c${index}`,
+    volumeMounts: [{ name: 'data', mountPath: '/data' }],
+    ...(runAsUser !== undefined && { securityContext: { runAsUser } }),
+  }));
+  const bystander = { name: 'bystander', securityContext: { runAsUser: 7 } };
+  const pod = { spec: { securityContext, containers: [...containers, bystander] } };
+  let owner: PodUser | undefined;
+  const openClaim: VolumeDisk['openClaim'] = (_podUid, _claim, { user }) => {
+    owner = user;
+    return Promise.resolve(ok(undefined));
+  };
+  const claim = { type: 'claim', path: '/claim', isReadOnly: false, isOwned: true } as const;
+  const volumes = new Map([['data', { ...claim, claim }]]);
+  const sources = { disk: { openClaim }, volumes, user: OWN } as unknown as MountSources;
+  valueOf(await containerMounts(pod, containers[0]!, sources));
+  return owner;
+}
+
+describe('containers/volumes/container-mounts', () => {
+  it('give the files of a claim to the user that its containers run as', async () => {
+    assert.deepEqual(await ownerOf({}, undefined), OWN);
+    assert.deepEqual(await ownerOf({ runAsUser: 101 }, undefined), { ...OWN, uid: 101 });
+    const whole = { runAsUser: 101, runAsGroup: 104 };
+    assert.deepEqual(await ownerOf(whole, 102, 102), { uid: 102, gid: 104 });
+  });
+
+  it('do not take them from one container for the next', async () => {
+    assert.deepEqual(await ownerOf({}, 101, undefined), OWN);
+    assert.equal(await ownerOf({}, 101, 102), undefined);
+  });
+});
