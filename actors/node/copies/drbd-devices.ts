@@ -49,6 +49,12 @@ const SETUP_PLACES = ['/lib/drbd/drbdsetup-84', '/usr/lib/drbd/drbdsetup-84'];
 const FORMAT_MS = 50_000;
 const CONNECT_MS = 12_000;
 
+/**
+ * While a pod writes, DRBD would let a copy catch up at 250 KB a second, and the data would be on one machine for hours.
+ * This leaves the pod most of a line of one gigabit.
+ */
+const CATCHING_UP = ['--c-min-rate=20M', '--resync-rate=20M', '--c-fill-target=1M'];
+
 const NOTHING: Promise<Result<unknown>> = Promise.resolve(ok(undefined));
 
 export interface DrbdPlaces {
@@ -139,7 +145,7 @@ export function createDrbdDevices({ directory, address }: DrbdPlaces): CopyDevic
       () => setup('new-minor', resource, minor, '0'),
       () => {
         const options = ['--fencing=resource-and-stonith', '--on-io-error=detach'];
-        return setup('attach', minor, disk, disk, 'internal', ...options);
+        return setup('attach', minor, disk, disk, 'internal', ...options, ...CATCHING_UP);
       },
     );
   };

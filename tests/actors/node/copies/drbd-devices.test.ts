@@ -151,6 +151,8 @@ describe('copies on kernels of their own', function () {
       await own.act(place, { type: 'make', id: 'a' });
       await own.act(place, { type: 'attach', id: 'a' });
     });
+    const settings = await ada.run('/lib/drbd/drbdsetup-84', 'show', 'skein-3');
+    assert.match(settings, /c-min-rate\s+20480k/, 'a busy volume catches up, too');
     await connect(place);
     await until(ada, 3, ({ connection }) => connection === 'Connected');
     await ada.act(place, { type: 'begin' });
