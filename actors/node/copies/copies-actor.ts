@@ -310,7 +310,13 @@ async function act(
     }
   }
   const done = await devices.act(place, step);
-  if (!done.ok) return done;
+  if (!done.ok) {
+    // Once, so that the claim can say why it does not grow.
+    const isFull = step.type === 'enlarge' && done.error.code === 'too-large';
+    if (isFull && read?.copies.full?.includes(args.node) !== true)
+      await propose(args, found, 'full');
+    return done;
+  }
   const decision = HEARD[step.type];
   return decision === undefined ? ok(undefined) : propose(args, found, decision);
 }

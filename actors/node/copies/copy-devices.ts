@@ -40,6 +40,6 @@ export interface CopyDevices {
   readonly canClone: () => Promise<boolean>;
   /** Never waits for a device. */
   readonly look: () => Promise<Result<MachineCopies>>;
-  /** Ends within a minute, whatever devices do. May be repeated. */
+  /** Ends within a minute, whatever devices do. May be repeated. Errors: too-large if the disk has no room. */
   readonly act: (place: CopyPlace, step: DeviceStep) => Promise<Result<void>>;
 }

@@ -80,7 +80,7 @@ export async function takeRoom(file: string, bytes: number): Promise<Result<unkn
   const missing = bytes - (statSync(file, { throwIfNoEntry: false })?.size ?? 0) - bavail * bsize;
   if (missing <= 0) return run('fallocate', '--length', String(bytes), file);
   const why = `the disk of ${dirname(file)} lacks ${Math.ceil(missing / 2 ** 20)} MiB for this copy`;
-  return failed(new SkeinError('unavailable', why));
+  return failed(new SkeinError('too-large', why));
 }
 
 /** Changes the size of a file and of its loop device. */

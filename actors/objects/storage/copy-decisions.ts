@@ -33,6 +33,8 @@ export type Decision =
   | 'filled'
   /** Its copy has the new size. */
   | 'enlarged'
+  /** Its disk has no room for the new size. */
+  | 'full'
   /** The file system has it, too. */
   | 'extended';
 
@@ -46,6 +48,13 @@ const refuse = (why: string): Result<never> => failed(new SkeinError('conflict',
 const isCurrent = ({ current }: VolumeCopies, node: string): boolean => current.includes(node);
 
 const nodesOf = ({ copies }: VolumeCopies): string[] => copies.map(({ node }) => node);
+
+/** In the order of the copies. */
+const withNode = (
+  copies: VolumeCopies,
+  nodes: readonly string[] | undefined,
+  node: string,
+): string[] => nodesOf(copies).filter((one) => one === node || nodes?.includes(one) === true);
 
 const behindWhom = ({ current }: VolumeCopies, node: string): Result<never> =>
   refuse(
@@ -89,11 +98,16 @@ const DECISIONS: Readonly<Record<Decision, Decide>> = {
     source !== undefined && isCurrent(copies, node)
       ? ok(copies)
       : refuse(`the volume does not begin with data on ${node}`),
-  enlarged: (copies, node) => {
+  enlarged: ({ full = [], ...copies }, node) => {
     if (copies.growsTo === undefined) return refuse('the volume does not grow');
-    const grown = [...(copies.grown ?? []), node];
-    return ok({ ...copies, grown: nodesOf(copies).filter((one) => grown.includes(one)) });
+    const left = full.filter((one) => one !== node);
+    const grown = withNode(copies, copies.grown, node);
+    return ok({ ...copies, grown, ...(left.length > 0 && { full: left }) });
   },
+  full: (copies, node) =>
+    copies.growsTo === undefined || copies.grown?.includes(node) === true
+      ? refuse(`the copy on ${node} need not grow`)
+      : ok({ ...copies, full: withNode(copies, copies.full, node) }),
   extended: ({ growsTo, grown = [], ...copies }, node) =>
     growsTo !== undefined && grown.length === copies.copies.length && copies.writer === node
       ? ok({ ...copies, sizeBytes: growsTo })

@@ -31,6 +31,8 @@ const schema = z.object({
   /** The size that it shall get, and the nodes whose copy has it already. */
   growsTo: z.number().int().positive().optional(),
   grown: z.array(name).min(1).max(2).optional(),
+  /** The nodes whose disk has no room for that size. */
+  full: z.array(name).min(1).max(2).optional(),
   /** The volume whose data it begins with, until the first copy has that. */
   source: name.optional(),
 });

@@ -22,6 +22,11 @@ export interface Grown {
 }
 
 const RESIZING = 'Resizing';
+const GROWING = {
+  status: 'True',
+  reason: 'Growing',
+  message: 'it grows once a pod uses it, and its data is on two machines',
+};
 
 /** The same objects where nothing changes. */
 export function grow(
@@ -30,7 +35,8 @@ export function grow(
   nowMs: number,
 ): Grown {
   const same = { copies, volume, claim, notes: [] };
-  if (claim.status?.phase !== 'Bound' || copies.growsTo !== undefined) return same;
+  if (claim.status?.phase !== 'Bound') return same;
+  if (copies.growsTo !== undefined) return { ...same, ...progress(claim, copies, nowMs) };
   const wantedBytes = storageBytes(claim.spec?.resources?.requests);
   const hasBytes = storageBytes(claim.status.capacity);
   if (wantedBytes > copies.sizeBytes) {
@@ -40,7 +46,7 @@ export function grow(
       copies: { ...copies, growsTo: wantedBytes },
       // The room is taken from now on.
       volume: withCapacity(volume, claim.spec?.resources?.requests?.['storage'] ?? '0'),
-      claim: resizing(claim, nowMs),
+      claim: resizing(claim, GROWING, nowMs),
       notes: [],
     };
   }
@@ -78,9 +84,29 @@ const withCapacity = (volume: StorageVolume, storage: string): StorageVolume => 
   spec: { ...volume.spec, capacity: { ...volume.spec?.capacity, storage } },
 });
 
-function resizing(claim: Claim, nowMs: number): Claim {
-  const message = 'it grows once a pod uses it, and its data is on two machines';
-  const condition = { type: RESIZING, status: 'True', reason: 'Growing', message };
+/** The room that the zone counts may be taken by others: images, logs, or whatever else is on the disk. */
+function progress(
+  claim: Claim,
+  { full }: VolumeCopies,
+  nowMs: number,
+): Pick<Grown, 'claim' | 'notes'> {
+  const before = findCondition(claim.status?.conditions, RESIZING);
+  if (full === undefined) {
+    return {
+      claim: before?.status === 'False' ? resizing(claim, GROWING, nowMs) : claim,
+      notes: [],
+    };
+  }
+  const message = `the disk of ${full.join(' and of ')} has no room for the larger volume: free some there, and it goes on`;
+  if (before?.message === message) return { claim, notes: [] };
+  return {
+    claim: resizing(claim, { status: 'False', reason: 'DiskFull', message }, nowMs),
+    notes: [note(claim, 'Warning', message)],
+  };
+}
+
+function resizing(claim: Claim, state: typeof GROWING, nowMs: number): Claim {
+  const condition = { type: RESIZING, ...state };
   const conditions = [...withCondition(claim.status?.conditions, condition, timestamp(nowMs))];
   return { ...claim, status: { ...claim.status, conditions } };
 }

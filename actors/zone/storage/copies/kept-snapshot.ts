@@ -12,6 +12,7 @@ import { CONTENT } from '../snapshots/snapshot-kinds.ts';
 import type { SnapshotContent } from '../snapshots/snapshot-kinds.ts';
 import { copyPlaces } from './copy-places.ts';
 import { dataOf, isBeingCopied } from './first-data.ts';
+import { recording, replaceLost } from './lost-copy.ts';
 import { newRecord } from './new-record.ts';
 
 /** Machines and disks change without a word to the snapshot. */
@@ -38,7 +39,11 @@ export function keepSnapshot(
     };
     return { writes: [{ type: 'delete', kind: CONTENT, object }], also };
   }
-  if (content.status?.readyToUse === true) return NO_PLAN;
+  if (content.status?.readyToUse === true) {
+    if (read === undefined) return NO_PLAN;
+    const { copies, requeueAfterMs } = replaceLost(view, records, read.copies, moment);
+    return { writes: [], also: recording(name, read, copies), requeueAfterMs };
+  }
   if (read === undefined) return begin(view, records, content, name, moment);
   // A machine copies it now.
   if (read.copies.source !== undefined) return NO_PLAN;

@@ -1,11 +1,10 @@
 // Decides what happens to a replicated volume: it gets a third machine after a loss that lasts, and goes with its claim. Pure.
 
 import type { StoreView } from '../../../../consensus/index.ts';
-import type { Random } from '../../../../runtime/index.ts';
 import { findCondition, withCondition } from '../../../kinds/meta/conditions.ts';
 import { isNodeReady } from '../../../kinds/core/node-status.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
-import { parseTimestamp, timestamp } from '../../../kinds/meta/meta.ts';
+import { timestamp } from '../../../kinds/meta/meta.ts';
 import { sameValue } from '../../../kinds/rules/field-rules.ts';
 import { deletionOf, finalizersOf, isEnding } from '../../../objects/finalizers.ts';
 import type { ObjectView, ObjectWrite } from '../../../objects/objects.ts';
@@ -15,29 +14,18 @@ import {
   COPIES_ON_KEY,
   REPLICATED,
 } from '../../../objects/storage/replicated-volumes.ts';
-import {
-  copiesKey,
-  encodeCopies,
-  readCopies,
-  unchangedCopies,
-} from '../../../objects/storage/volume-copies.ts';
+import { copiesKey, readCopies, unchangedCopies } from '../../../objects/storage/volume-copies.ts';
 import type { ReadCopies, VolumeCopies } from '../../../objects/storage/volume-copies.ts';
 import { isBoundTo, VOLUME_PROTECTION } from '../../../objects/volume-claims.ts';
 import type { Moment, Note, Plan } from '../../duties/controller.ts';
 import { NO_PLAN } from '../../duties/controller.ts';
-import { copyPlaces } from './copy-places.ts';
 import { isBeingCopied } from './first-data.ts';
 import { grow } from './growing-volume.ts';
-import { copyId } from './new-record.ts';
+import { recording, replaceLost } from './lost-copy.ts';
 
 type Claim = Stored<'PersistentVolumeClaim'>;
 type StorageVolume = Stored<'PersistentVolume'>;
 
-/** Most machines are back within this time, and need only what is new. */
-const LOSS_MS = 10 * 60_000;
-/** Without data, nothing is lost by another choice. */
-const EMPTY_LOSS_MS = 30_000;
-const LOOK_AGAIN_MS = 60_000;
 /** A machine copies a volume at one moment, as soon as it is there. */
 const COPYING_MS = 2_000;
 
@@ -60,24 +48,13 @@ export function keepVolume(
       : letGo(volume, keepsData ? undefined : read, moment);
   }
   if (read === undefined) return NO_PLAN;
-  const lost = lostCopy(view, read.copies, moment.nowMs);
-  const moved =
-    lost?.inMs === 0 ? elsewhere(view, records, read.copies, lost.node, moment.random) : undefined;
-  const before = { copies: moved ?? read.copies, volume };
+  const { copies: placed, requeueAfterMs } = replaceLost(view, records, read.copies, moment);
+  const before = { copies: placed, volume };
   const grown = claim === undefined ? undefined : grow(view, { ...before, claim }, moment.nowMs);
   const { copies } = grown ?? before;
   const told = tell(view, { volume, claim }, grown ?? { ...before, claim }, moment.nowMs);
-  const also =
-    copies === read.copies
-      ? undefined
-      : {
-          compare: [unchangedCopies(name, read)],
-          success: [{ type: 'put', key: copiesKey(name), value: encodeCopies(copies) } as const],
-        };
-  const isWaiting = lost !== undefined && moved === undefined;
-  const requeueAfterMs = isWaiting ? lost.inMs || LOOK_AGAIN_MS : undefined;
   const notes = [...(grown?.notes ?? []), ...(told.notes ?? [])];
-  return { ...told, notes, also, requeueAfterMs };
+  return { ...told, notes, also: recording(name, read, copies), requeueAfterMs };
 }
 
 /** The machines take their copies away once the record is gone. */
@@ -97,48 +74,6 @@ function letGo(volume: StorageVolume, read: ReadCopies | undefined, { nowMs }: M
             compare: [unchangedCopies(name, read)],
             success: [{ type: 'delete', key: copiesKey(name) }],
           },
-  };
-}
-
-/** A copy whose machine is away while the other one is current, and in how many ms it is given up. */
-function lostCopy(
-  view: ObjectView,
-  { copies, current, isFormatted }: VolumeCopies,
-  nowMs: number,
-): { readonly node: string; readonly inMs: number } | undefined {
-  const limitMs = isFormatted ? LOSS_MS : EMPTY_LOSS_MS;
-  const lost = copies.flatMap(({ node }) => {
-    const machine = view.get('Node', '', node);
-    if (machine !== undefined && isNodeReady(machine)) return [];
-    const since = findCondition(machine?.status?.conditions, 'Ready')?.lastTransitionTime;
-    const goneMs = machine === undefined ? limitMs : nowMs - (parseTimestamp(since) ?? nowMs);
-    return [{ node, inMs: Math.max(0, limitMs - goneMs) }];
-  });
-  const [one] = lost;
-  const isKept = one !== undefined && current.some((node) => node !== one.node);
-  return lost.length === 1 && isKept ? one : undefined;
-}
-
-/** Undefined when no other machine can have a copy. */
-function elsewhere(
-  view: ObjectView,
-  records: StoreView,
-  before: VolumeCopies,
-  lost: string,
-  random: Random,
-): VolumeCopies | undefined {
-  // The new copy has the size that all have.
-  const { writer, grown: _grown, ...rest } = before;
-  const kept = before.copies.find(({ node }) => node !== lost)!;
-  const place = copyPlaces(view, records, before.sizeBytes, kept.node).nodes.find(
-    (node) => node !== lost,
-  );
-  if (place === undefined) return undefined;
-  return {
-    ...rest,
-    copies: [kept, { node: place, id: copyId(random) }],
-    current: [kept.node],
-    ...(writer !== undefined && writer !== lost && { writer }),
   };
 }
 

@@ -142,6 +142,32 @@ describe('copies of replicated volumes', () => {
     );
   });
 
+  it('that are snapshots get a third machine after a loss that lasts', async () => {
+    const cluster = await createCopied(6);
+    const view = () => cluster.eye().objects.view;
+    await cluster.until('the kinds are there', () => view().kinds().stored(SNAPSHOT) !== undefined);
+    await cluster.create(SNAPSHOT, {
+      metadata: { name: 'monday', namespace: 'default', uid: 'monday' },
+      spec: { source: { persistentVolumeClaimName: 'data' } },
+    } as object);
+    const name = () => `snapshot-${getContent(view(), 'snapcontent-monday')?.metadata?.uid}`;
+    await cluster.until('it is decided', () => recordOf(cluster, name()) !== undefined);
+    const nodes = () => recordOf(cluster, name())!.copies.map(({ node }) => node);
+    const [kept, lost] = nodes() as [string, string];
+    const { source: _copied, ...filled } = recordOf(cluster, name())!;
+    await write(cluster, name(), { ...filled, current: [kept, lost] });
+    const isReady = () => getSnapshot(view(), 'default', 'monday')?.status?.readyToUse === true;
+    await cluster.until('it is ready', isReady);
+
+    cluster.kill(lost);
+    cluster.setLeader(kept);
+    await cluster.run(9 * 60_000);
+    assert.deepEqual(nodes(), [kept, lost], 'most machines come back');
+    await cluster.until('another machine has a copy', () => !nodes().includes(lost), 180_000);
+    assert.deepEqual(nodes(), [kept, NODES.find((node) => node !== kept && node !== lost)]);
+    assert.deepEqual(recordOf(cluster, name())!.current, [kept]);
+  });
+
   it('are what snapshots consist of', async () => {
     const cluster = await createCopied(3);
     const view = () => cluster.eye().objects.view;

@@ -12,7 +12,7 @@ import {
   REPLICATED,
 } from '../../../../actors/objects/storage/replicated-volumes.ts';
 import { allCopies } from '../../../../actors/objects/storage/volume-copies.ts';
-import { createSeededRandom, ok } from '../../../../runtime/index.ts';
+import { createSeededRandom, failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { ActorRef } from '../../../../runtime/index.ts';
 import { createSimulatedCopies } from '../../../simulation/simulated-copies.ts';
 import type { SimulatedCopies } from '../../../simulation/simulated-copies.ts';
@@ -22,7 +22,12 @@ import type { StorageCluster } from './storage-cluster.ts';
 const MACHINE_LACKS = 'it lacks the package drbd-utils: apt-get install drbd-utils';
 
 /** One volume at a time. */
-function devicesOf(copies: SimulatedCopies, name: string, missing?: string): CopyDevices {
+function devicesOf(
+  copies: SimulatedCopies,
+  name: string,
+  full: ReadonlySet<string>,
+  missing?: string,
+): CopyDevices {
   const machine = copies.machine(name);
   let place = { volume: '', number: 0 };
   return {
@@ -46,6 +51,9 @@ function devicesOf(copies: SimulatedCopies, name: string, missing?: string): Cop
     },
     act: (where, step) => {
       place = { volume: where.volume, number: where.number };
+      if (step.type === 'enlarge' && full.has(name)) {
+        return Promise.resolve(failed(new SkeinError('too-large', 'the disk lacks 1024 MiB')));
+      }
       copies.act(machine, step);
       return Promise.resolve(ok(undefined));
     },
@@ -54,6 +62,8 @@ function devicesOf(copies: SimulatedCopies, name: string, missing?: string): Cop
 
 interface ReplicatedCluster extends StorageCluster {
   readonly copies: SimulatedCopies;
+  /** The nodes whose disk has no room left. */
+  readonly full: Set<string>;
   /** As a pod's start and end do. */
   readonly wish: (node: string, wish: Wish) => Promise<void>;
   /** Its peer leaves the zone for good. */
@@ -70,14 +80,21 @@ async function createReplicatedCluster(
   const cluster = await createStorageCluster(seed, names);
   const copies = createSimulatedCopies(createSeededRandom(seed));
   const keepers = new Map<string, ActorRef<CopiesMessage>>();
+  const full = new Set<string>();
   for (const { name, system, store, objects } of cluster.peers) {
-    const devices = devicesOf(copies, name, lacking.includes(name) ? MACHINE_LACKS : undefined);
+    const devices = devicesOf(
+      copies,
+      name,
+      full,
+      lacking.includes(name) ? MACHINE_LACKS : undefined,
+    );
     const args = { node: name, store, objects, devices };
     keepers.set(name, system.spawn('copies', copiesActor, args));
   }
   return {
     ...cluster,
     copies,
+    full,
     wish: async (node, wish) => {
       const volume = cluster.volumeOf('data')!.metadata!.name!;
       let isDone = false;
@@ -197,6 +214,37 @@ describe('a replicated volume', () => {
       cluster.events().some((event) => /VolumeResizeFailed: node \w+ has not enough/.test(event)),
     );
     assert.equal(size(), '2Gi');
+  });
+
+  it('says which disk is too full for it to grow, and grows once there is room', async () => {
+    const cluster = await createReplicatedCluster(6, ['one', 'two', 'three']);
+    await cluster.create('PersistentVolumeClaim', replicated);
+    await cluster.create('Pod', claimingPod('user', 'data'));
+    await cluster.until('it is bound', () => cluster.claim('data')?.status?.phase === 'Bound');
+    const node = cluster.pod('user')!.spec!.nodeName!;
+    await cluster.wish(node, 'here');
+    const other = nodesWithCopies(cluster.volumeOf('data')!).find((name) => name !== node)!;
+    cluster.full.add(other);
+    await cluster.change('PersistentVolumeClaim', 'data', (claim) => ({
+      ...claim,
+      spec: { ...claim.spec, resources: { requests: { storage: '2Gi' } } },
+    }));
+    const why = `the disk of ${other} has no room for the larger volume: free some there, and it goes on`;
+    await cluster.until('it says so', () =>
+      cluster.events().includes(`VolumeResizeFailed: ${why}`),
+    );
+    const resizing = () => findCondition(cluster.claim('data')?.status?.conditions, 'Resizing');
+    assert.deepEqual([resizing()?.status, resizing()?.message], ['False', why]);
+    const revision = () => [...allCopies(cluster.eye().store.view).values()][0]!.revision;
+    await cluster.run(5_000);
+    const told = revision();
+    await cluster.run(30_000);
+    assert.equal(revision(), told, 'the log hears it once');
+
+    cluster.full.clear();
+    const size = () => cluster.claim('data')?.status?.capacity?.['storage'];
+    await cluster.until('the claim has it', () => size() === '2Gi');
+    assert.equal(resizing(), undefined);
   });
 
   it('leaves nothing on a machine that leaves, once the other one has all data', async () => {
