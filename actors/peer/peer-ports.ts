@@ -26,6 +26,7 @@ import type { MachineRecords } from '../node/containers/machine-records.ts';
 import type { BroughtRecord } from '../node/containers/volumes/brought-volumes.ts';
 import type { Signers } from '../node/containers/volumes/pod-certificates.ts';
 import type { VolumeDisk } from '../node/containers/volumes/volume-disk.ts';
+import type { IscsiDisks } from '../node/containers/volumes/iscsi-disk.ts';
 import type { VolumeMounts } from '../node/containers/volumes/volume-mounts.ts';
 import type { CopyDevices } from '../node/copies/copy-devices.ts';
 import type { MachineSurvey } from '../node/doctor/machine-survey.ts';
@@ -135,6 +136,8 @@ export interface PodPorts {
   readonly broughtVolumes?: MachineRecords<BroughtRecord>;
   /** Mounts what this driver's pods find elsewhere. */
   readonly createVolumeMounts?: (driver: ContainerDriver) => VolumeMounts;
+  /** Reaches disks of iSCSI targets. Absent where no machine is real. */
+  readonly iscsiDisks?: IscsiDisks;
   /** Keeps copies of replicated volumes. Absent where no machine is real. */
   readonly copies?: CopyDevices;
   /** The storage drivers on this machine. Absent where nobody looks for any. */

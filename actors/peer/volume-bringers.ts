@@ -8,6 +8,7 @@ import { createCsiVolumes } from '../node/containers/csi/csi-volumes.ts';
 import type { CsiVolumesOptions } from '../node/containers/csi/csi-volumes.ts';
 import { createBroughtVolumes } from '../node/containers/volumes/brought-volumes.ts';
 import type { BroughtVolumes } from '../node/containers/volumes/brought-volumes.ts';
+import { createIscsiVolumes } from '../node/containers/volumes/iscsi-volumes.ts';
 import { createNfsVolumes } from '../node/containers/volumes/nfs-volumes.ts';
 import { createPodTokens } from '../node/containers/volumes/pod-tokens.ts';
 import { createVolumeHolding } from '../node/containers/volumes/volume-holding.ts';
@@ -24,10 +25,20 @@ export function openBroughtVolumes(
   others: readonly VolumeBringer[],
 ): BroughtVolumes | undefined {
   const { clock, random, pods } = ports;
-  const { broughtVolumes: records, createVolumeMounts, openStorageDrivers } = pods;
+  const {
+    broughtVolumes: records,
+    createVolumeMounts,
+    iscsiDisks: disks,
+    openStorageDrivers,
+  } = pods;
   if (records === undefined) return undefined;
   const bringers: VolumeBringer[] = [...others];
-  if (createVolumeMounts !== undefined) bringers.push(createNfsVolumes(createVolumeMounts(driver)));
+  const holding = createVolumeHolding({ nodeName, objects, clock });
+  const mounts = createVolumeMounts?.(driver);
+  if (mounts !== undefined) bringers.push(createNfsVolumes(mounts));
+  if (mounts !== undefined && disks !== undefined) {
+    bringers.push(createIscsiVolumes({ view: objects.view, disks, mounts, holding }));
+  }
   const storage = openStorageDrivers?.();
   if (storage !== undefined) {
     bringers.push(
@@ -36,7 +47,7 @@ export function openBroughtVolumes(
         objects,
         drivers: storage.open(createCsiNode({ nodeName, objects, clock, random })),
         directories: storage.directories,
-        holding: createVolumeHolding({ nodeName, objects, clock }),
+        holding,
         tokensFor: tokensForDrivers(nodeName, ports, objects),
       }),
     );

@@ -1,6 +1,6 @@
 // Who acts on the fields of volumes, claims and storage classes.
 
-import type { EffectTable, Idle } from './effects.ts';
+import type { Effects, EffectTable, Idle } from './effects.ts';
 
 const NOT_MOUNTED: Idle = {
   instead: 'no node can mount such a volume, so pods that use it do not start',
@@ -18,7 +18,6 @@ const FOREIGN_TYPES = {
   flocker: NOT_MOUNTED,
   gcePersistentDisk: NOT_MOUNTED,
   glusterfs: NOT_MOUNTED,
-  iscsi: NOT_MOUNTED,
   photonPersistentDisk: NOT_MOUNTED,
   portworxVolume: NOT_MOUNTED,
   quobyte: NOT_MOUNTED,
@@ -30,10 +29,21 @@ const FOREIGN_TYPES = {
 
 const OWN_USER: Idle = { instead: 'such files belong to the user of the pod' };
 
+const ISCSI: Effects = {
+  'node/containers':
+    'chapAuthSession fsType initiatorName iqn iscsiInterface lun portals readOnly secretRef targetPortal',
+  nobody: {
+    chapAuthDiscovery: {
+      instead: 'machines log in at the portals that are named, and discover nothing',
+      unless: [false],
+    },
+  },
+};
+
 export const STORAGE_EFFECTS: EffectTable = {
   'core.v1.Volume': {
     'node/containers':
-      'configMap csi downwardAPI emptyDir ephemeral hostPath name nfs persistentVolumeClaim projected secret',
+      'configMap csi downwardAPI emptyDir ephemeral hostPath iscsi name nfs persistentVolumeClaim projected secret',
     nobody: { ...FOREIGN_TYPES, gitRepo: NOT_MOUNTED, image: NOT_MOUNTED },
   },
   'core.v1.VolumeMount': {
@@ -67,6 +77,8 @@ export const STORAGE_EFFECTS: EffectTable = {
   },
   'core.v1.HostPathVolumeSource': { 'node/containers': 'path type' },
   'core.v1.NFSVolumeSource': { 'node/containers': 'path readOnly server' },
+  'core.v1.ISCSIVolumeSource': ISCSI,
+  'core.v1.ISCSIPersistentVolumeSource': ISCSI,
   'core.v1.EphemeralVolumeSource': { 'zone/storage': 'volumeClaimTemplate' },
   'core.v1.PersistentVolumeClaimTemplate': { 'zone/storage': 'spec' },
   'core.v1.PersistentVolumeClaimVolumeSource': { 'node/containers': 'claimName readOnly' },
@@ -112,7 +124,7 @@ export const STORAGE_EFFECTS: EffectTable = {
   'core.v1.PersistentVolumeSpec': {
     objects:
       'accessModes capacity claimRef nodeAffinity persistentVolumeReclaimPolicy storageClassName volumeMode',
-    'node/containers': 'csi hostPath local mountOptions nfs',
+    'node/containers': 'csi hostPath iscsi local mountOptions nfs',
     clients: 'volumeAttributesClassName',
     nobody: {
       ...FOREIGN_TYPES,

@@ -1,5 +1,6 @@
 // Asks every member for its report, all at once, with a deadline.
 
+import { VOLUME_PACKAGES } from '../containers/volumes/volume-packages.ts';
 import type { Member, Mesh, PeerId } from '../../../mesh/index.ts';
 import { formatAddress } from '../../../runtime/index.ts';
 import type { ActorSystem, Clock } from '../../../runtime/index.ts';
@@ -234,7 +235,7 @@ function mountedTypes(view: Pick<ObjectView, 'list'>): readonly string[] {
     ...view.list('PersistentVolume').map(({ spec }) => spec ?? {}),
     ...view.list('Pod').flatMap(({ spec }) => spec?.volumes ?? []),
   ];
-  return sources.some(({ nfs }) => nfs !== undefined) ? ['nfs'] : [];
+  return Object.keys(VOLUME_PACKAGES).filter((type) => sources.some((source) => type in source));
 }
 
 const waitingWriters = (view: Pick<ObjectView, 'list'>): Examination['waiting'] =>

@@ -53,6 +53,8 @@ export const machineSchema = z.object({
   hasOverlay: z.boolean().optional(),
   /** The types of volumes whose program is missing, such as `nfs`; absent where none is. */
   unmountable: z.array(z.string().max(32)).max(8).optional(),
+  /** The types of volumes whose module the kernel neither has nor can load; absent where there is none. */
+  withoutModule: z.array(z.string().max(32)).max(8).optional(),
   /** The peer's ports that a firewall which refuses by default has no rule for. */
   closedPorts: z.array(count).max(8).optional(),
   /** Whether a firewall refuses what the machine passes on, such as packets to pods. */

@@ -4,17 +4,17 @@ import { execFile } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { open, statfs, unlink } from 'node:fs/promises';
 import { connect } from 'node:net';
+import { release } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { unmountableTypes } from '../containers/volumes/disk/volume-programs.ts';
+import { VOLUME_PACKAGES } from '../containers/volumes/volume-packages.ts';
 import { closedPorts, refusesForwarding } from './firewall-rules.ts';
 import type { MachineSurvey } from './machine-survey.ts';
 
 const NETWORKS = '/etc/cni/net.d';
 const NETWORK_PROGRAMS = ['/opt/cni/bin', '/usr/lib/cni', '/usr/libexec/cni'];
 const CONTROL_GROUPS = '/sys/fs/cgroup';
-/** What mounts volumes of these types. */
-const VOLUME_PROGRAMS = { nfs: 'mount.nfs' };
-const SYSTEM_PLACES = ['/sbin', '/usr/sbin'];
 const CONNECT_MS = 500;
 /** For each program that is asked. */
 const PROGRAM_MS = 900;
@@ -151,14 +151,22 @@ const list = (path: string): readonly string[] => {
   }
 };
 
+/** Loaded, built in, or there to be loaded. */
+const hasModule = (name: string): boolean =>
+  existsSync(`/sys/module/${name}`) ||
+  ['modules.builtin', 'modules.dep'].some(
+    (file) => read(`/lib/modules/${release()}/${file}`)?.includes(`/${name}.ko`) === true,
+  );
+
 function readKernel(): Partial<MachineSurvey> {
   const filesystems = read('/proc/filesystems');
   const forwards = read('/proc/sys/net/ipv4/ip_forward');
   const ports = read('/proc/sys/net/ipv4/ip_local_port_range')?.split(/\s+/).map(Number);
   const most = /^Max open files\s+(\d+)/m.exec(read('/proc/self/limits') ?? '')?.[1];
   const programs = NETWORK_PROGRAMS.find((path) => list(path).length > 0);
-  const unmountable = Object.entries(VOLUME_PROGRAMS).flatMap(([type, program]) =>
-    SYSTEM_PLACES.some((place) => existsSync(join(place, program))) ? [] : [type],
+  const unmountable = unmountableTypes();
+  const withoutModule = Object.entries(VOLUME_PACKAGES).flatMap(([type, { module }]) =>
+    hasModule(module) ? [] : [type],
   );
   const unified = read(`${CONTROL_GROUPS}/cgroup.controllers`);
   return {
@@ -175,7 +183,8 @@ function readKernel(): Partial<MachineSurvey> {
             .slice(0, 32)
         : unified.split(' '),
     ...(filesystems !== undefined && { hasOverlay: /\boverlay$/m.test(filesystems) }),
-    ...(unmountable.length > 0 && { unmountable }),
+    ...(unmountable.length > 0 && { unmountable: [...unmountable] }),
+    ...(withoutModule.length > 0 && { withoutModule }),
     ...(forwards !== undefined && { forwards: forwards === '1' }),
     ...(ports?.length === 2 && { outgoingPorts: [ports[0]!, ports[1]!] }),
     ...(most !== undefined && {

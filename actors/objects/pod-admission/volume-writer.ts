@@ -16,8 +16,9 @@ const isElsewhere = (volume: Stored<'PersistentVolume'>): boolean =>
 function isSingle(
   { view }: Admitting,
   namespace: string,
-  { persistentVolumeClaim }: Volume,
+  { persistentVolumeClaim, iscsi }: Volume,
 ): boolean {
+  if (iscsi !== undefined) return iscsi.readOnly !== true;
   if (persistentVolumeClaim === undefined || persistentVolumeClaim.readOnly === true) return false;
   const claim = view.get('PersistentVolumeClaim', namespace, persistentVolumeClaim.claimName);
   if (claim === undefined || isForManyNodes({ spec: claim.spec ?? {} })) return false;

@@ -11,6 +11,7 @@ import { createImmediateDispatcher } from '../../../runtime/index.ts';
 import { createLoadMeter } from '../../node/containers/node-status/node-capacity.ts';
 import { createMachineStateReader } from '../../node/containers/node-status/node-machine-state.ts';
 import { createLocalPodFiles } from '../../node/containers/manifest/local-pod-files.ts';
+import { createNodeIscsiDisks } from '../../node/containers/volumes/disk/node-iscsi-disks.ts';
 import { openCsiDirectory } from '../../node/containers/csi/csi-directory.ts';
 import { createMachineRecordsFile } from '../../node/containers/machine-records-file.ts';
 import { NO_PLUGINS } from '../../node/containers/devices/plugins/device-plugins.ts';
@@ -123,6 +124,7 @@ export function machinePorts({
       createPodKey,
       createVolumeMounts: (driver) =>
         createHostVolumeMounts(driver, identity.peer, places.volumes, options.log),
+      iscsiDisks: createNodeIscsiDisks(options.log.child({ part: 'volumes' })),
       ...(deviceDrivers !== undefined && {
         openStorageDrivers: () =>
           openCsiDirectory(deviceDrivers, clock, options.log.child({ part: 'storage' })),

@@ -49,6 +49,16 @@ describe('pods that write to a volume', () => {
     assert.equal(markOf({ local: { path: '/copy' } }, { annotations }), 'true');
   });
 
+  it('never run twice if they name a disk themselves, unless they only read it', () => {
+    const admitting = { view: {}, random: createSeededRandom(1) } as unknown as Admitting;
+    const marks = [false, true].map((readOnly) => {
+      const iscsi = { targetPortal: 'a', iqn: 'iqn.2026-01.test:disks', lun: 1, readOnly };
+      const spec = { containers: [], volumes: [{ name: 'data', iscsi }] };
+      return (withWriterMark({ spec }, admitting) as Pod).metadata?.annotations?.[MARK];
+    });
+    assert.deepEqual(marks, ['true', undefined]);
+  });
+
   it('are judged by the volumes that their claim may get', () => {
     const open = { volumeName: '' };
     assert.equal(markOf({ local: { path: '/data' } }, open), undefined);

@@ -7,7 +7,8 @@ import type { Objects } from '../../../objects/objects.ts';
 import type { AskedVolume } from '../../../objects/storage/volume-bringer.ts';
 import { storageBytes } from '../../../objects/volume-claims.ts';
 import type { CsiDriver } from './csi-driver.ts';
-import { capabilityOf, secretsOf } from './driver-request.ts';
+import { secretsOf } from '../volumes/volume-secrets.ts';
+import { capabilityOf } from './driver-request.ts';
 
 type Claim = Stored<'PersistentVolumeClaim'>;
 

@@ -18,10 +18,11 @@ import type {
 } from '../../../objects/storage/volume-bringer.ts';
 import { heldElsewhere, isForManyNodes } from '../../../objects/storage/volume-holders.ts';
 import type { VolumeHolding } from '../volumes/volume-holding.ts';
+import { secretsOf } from '../volumes/volume-secrets.ts';
 import { growFileSystem } from './claim-growth.ts';
 import type { CsiDriver, CsiDrivers, DriverDirectories } from './csi-driver.ts';
 import { podPath, sha256, stagePath } from './driver-paths.ts';
-import { capabilityOf, groupPolicy, podInfo, secretsOf } from './driver-request.ts';
+import { capabilityOf, groupPolicy, podInfo } from './driver-request.ts';
 
 export interface CsiVolumesOptions {
   readonly nodeName: string;

@@ -1,11 +1,6 @@
-// What drivers are told of a volume: how it is used, by whom, and with which secrets. Pure.
+// What drivers are told of a volume: how it is used, and by whom. Pure.
 
-import type { SecretReference } from 'kubernetes-types/core/v1.d.ts';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
-import type { ObjectView } from '../../../objects/objects.ts';
-import { closed, isClosed } from '../../../objects/store/sealing/closed-secret.ts';
 import type { AskedVolume } from '../../../objects/storage/volume-bringer.ts';
 import type { Given } from '../cri/cri-client.ts';
 import type { CsiDriver } from './csi-driver.ts';
@@ -58,26 +53,6 @@ export const podInfo = ({ pod, volume }: AskedVolume): Texts => ({
   'csi.storage.k8s.io/serviceAccount.name': pod.spec?.serviceAccountName ?? '',
   'csi.storage.k8s.io/ephemeral': String(volume === undefined),
 });
-
-/** The content of a Secret, which is read for each call and kept nowhere. */
-export function secretsOf(
-  view: Pick<ObjectView, 'get'>,
-  reference: SecretReference | undefined,
-  namespace = reference?.namespace ?? '',
-): Result<Texts> {
-  if (reference?.name === undefined) return ok({});
-  const { name } = reference;
-  const secret: Stored<'Secret'> | undefined = view.get('Secret', namespace, name);
-  if (secret === undefined) {
-    const message = `secret "${name}" for the driver is not in namespace ${namespace}`;
-    return failed(new SkeinError('not-found', message));
-  }
-  if (isClosed(secret)) return failed(closed());
-  const texts = Object.entries(secret.data ?? {}).map(
-    ([key, value]) => [key, Buffer.from(value, 'base64').toString()] as const,
-  );
-  return ok(Object.fromEntries(texts));
-}
 
 /**
  * Whether the pod's fsGroup gets the files, by the driver's `fsGroupPolicy`: `disk` for a file system on a disk, which

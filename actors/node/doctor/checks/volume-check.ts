@@ -1,23 +1,30 @@
-// Finds machines that lack the program for volumes which the zone uses, and volumes that wait for a lost machine.
+// Finds machines that lack the program or the module for volumes which the zone uses, and volumes that wait for a lost machine.
 
 import { sayingOff } from '../../../objects/storage/volume-holders.ts';
+import { VOLUME_PACKAGES } from '../../containers/volumes/volume-packages.ts';
 import type { Check } from '../finding.ts';
-
-const PACKAGES: Readonly<Record<string, string>> = {
-  nfs: 'nfs-common (nfs-utils on Fedora and its likes)',
-};
 
 export const volumeCheck: Check = ({ peers, volumeTypes = [] }) =>
   peers.flatMap(({ name, machine }) =>
-    volumeTypes
-      .filter((type) => machine?.unmountable?.includes(type) === true)
-      .map((type) => ({
+    volumeTypes.flatMap((type) => {
+      const { name: packageName, module } = VOLUME_PACKAGES[type]!;
+      const remedies = [
+        ...(machine?.unmountable?.includes(type) === true
+          ? [`install the package ${packageName} there`]
+          : []),
+        ...(machine?.withoutModule?.includes(type) === true
+          ? [`give it a kernel with the module ${module}`]
+          : []),
+      ];
+      if (remedies.length === 0) return [];
+      return {
         check: 'volumes',
         severity: 'fault',
         peers: [name],
         sentence: `${name} cannot mount volumes of type ${type}, which the zone has`,
-        remedy: `install the package ${PACKAGES[type] ?? type} there`,
-      })),
+        remedy: remedies.join(', and '),
+      } as const;
+    }),
   );
 
 /** Others may write to such a volume only when a person has looked after the machine. */

@@ -262,6 +262,14 @@ describe('the account of a peer', () => {
     ]);
   });
 
+  it('says when a kernel lacks the module for volumes, too', () => {
+    const lacks = { unmountable: ['iscsi'], withoutModule: ['iscsi', 'nfs'] };
+    const peers = [peer('a', { machine: { engines: ['process'], sockets: [], ...lacks } })];
+    deepEqual(sentences(examination([...peers, peer('b')], { volumeTypes: ['iscsi'] })), [
+      'fault: name-a cannot mount volumes of type iscsi, which the zone has -> install the package open-iscsi (iscsi-initiator-utils on Fedora and its likes) there, and give it a kernel with the module iscsi_tcp',
+    ]);
+  });
+
   it('says which machine a volume waits for, and how that ends', () => {
     const heldVolumes = [{ volume: 'data', node: 'n1', hasNode: true }];
     deepEqual(sentences(examination([peer('a')], { heldVolumes })), [

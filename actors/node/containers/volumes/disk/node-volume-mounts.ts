@@ -2,26 +2,18 @@
 //
 // The peer itself never looks into these directories, because a server that does not answer holds up whoever does.
 
-import { existsSync } from 'node:fs';
 import { rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { asSkeinError, failed, ok, SkeinError } from '../../../../../runtime/index.ts';
 import type { Logger, Result } from '../../../../../runtime/index.ts';
 import type { VolumeMounts } from '../volume-mounts.ts';
 import { runWithin } from './limited-program.ts';
-import { mayMount, mountsBelow } from './mount-table.ts';
+import { mountsBelow } from './mount-table.ts';
 import { makePassage } from './pod-directories.ts';
+import { refusalOf } from './volume-programs.ts';
 
 const MOUNT_LIMIT_MS = 45_000;
 const UNMOUNT_LIMIT_MS = 20_000;
-
-/** The package that teaches mount(8) a type, by the program that it looks for. */
-const PACKAGES: Readonly<Record<string, { readonly program: string; readonly name: string }>> = {
-  nfs: { program: 'mount.nfs', name: 'nfs-common (nfs-utils on Fedora and its likes)' },
-};
-
-const isThere = (program: string): boolean =>
-  ['/sbin', '/usr/sbin'].some((place) => existsSync(join(place, program)));
 
 export const createNodeVolumeMounts = (directory: string, log: Logger): VolumeMounts => {
   const places = join(directory, 'mounts');
@@ -59,15 +51,6 @@ export const createNodeVolumeMounts = (directory: string, log: Logger): VolumeMo
     },
   };
 };
-
-/** Why nothing of this type can be mounted here. */
-function refusalOf(type: string): string | undefined {
-  if (!mayMount()) return `only a peer that runs as root on Linux mounts volumes of type ${type}`;
-  const needed = PACKAGES[type];
-  return needed === undefined || isThere(needed.program)
-    ? undefined
-    : `this machine cannot mount ${type}: install the package ${needed.name}`;
-}
 
 async function unmount(path: string, log: Logger): Promise<Result<unknown>> {
   const done = await runWithin(UNMOUNT_LIMIT_MS, 'umount', ['--no-canonicalize', path]);

@@ -1,10 +1,10 @@
-// What storage drivers are told of a volume.
+// The Secrets by which a machine gets at volumes.
 
 import assert from 'node:assert/strict';
-import { secretsOf } from '../../../../../actors/node/containers/csi/driver-request.ts';
+import { secretsOf } from '../../../../../actors/node/containers/volumes/volume-secrets.ts';
 import { createStoredObjects } from '../stored-objects.ts';
 
-describe('what storage drivers are told', () => {
+describe('the Secret of a volume', () => {
   it('is no empty Secret where this peer cannot open it yet', async () => {
     const objects = createStoredObjects();
     const closed = { metadata: { name: 'key' }, sealed: 'key.text' };

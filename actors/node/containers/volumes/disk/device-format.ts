@@ -1,0 +1,71 @@
+// Finds the file system of a device, and makes one if the device is surely empty.
+
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { failed, ok, SkeinError } from '../../../../../runtime/index.ts';
+import type { Result } from '../../../../../runtime/index.ts';
+import { runWithin } from './limited-program.ts';
+
+const LOOK_LIMIT_MS = 10_000;
+const FORMAT_LIMIT_MS = 45_000;
+/** What blkid ends with if it finds nothing, but also if it cannot read. */
+const NOTHING_FOUND = 2;
+
+/** Without handing each block back to the server first, which takes minutes on large disks. */
+const EXT = ['-F', '-m', '0', '-E', 'nodiscard'];
+const FORMAT_WORDS = new Map([
+  ['ext2', EXT],
+  ['ext3', EXT],
+  ['ext4', EXT],
+  ['xfs', ['-K']],
+  ['btrfs', ['-K']],
+]);
+
+const refuse = (message: string): Result<never> => failed(new SkeinError('invalid', message));
+
+/** Returns the type, as mount(8) knows it. */
+export async function fileSystemOn(
+  device: string,
+  forEmpty: string | undefined,
+): Promise<Result<string>> {
+  for (const look of [signatureOf, signatureAtStart]) {
+    const found = await look(device);
+    if (!found.ok) return found;
+    if (found.value !== undefined) return ok(found.value);
+  }
+  if (forEmpty === undefined) return refuse('the disk is empty, and read-only: nothing to mount');
+  const words = FORMAT_WORDS.get(forEmpty);
+  if (words === undefined) {
+    const known = [...FORMAT_WORDS.keys()].join(', ');
+    return refuse(
+      `the disk is empty, and fsType ${forEmpty} is not made here: use one of ${known}`,
+    );
+  }
+  const made = await runWithin(FORMAT_LIMIT_MS, `mkfs.${forEmpty}`, [...words, device]);
+  return made.ok ? ok(forEmpty) : made;
+}
+
+/** Undefined if blkid sees nothing. What is no file system, such as a table of partitions, is an error. */
+async function signatureOf(path: string): Promise<Result<string | undefined>> {
+  const said = await runWithin(LOOK_LIMIT_MS, 'blkid', ['--probe', '--output', 'export', path]);
+  if (!said.ok) return said.error.details['exitCode'] === NOTHING_FOUND ? ok(undefined) : said;
+  const field = (name: string): string | undefined =>
+    new RegExp(`^${name}=(.*)$`, 'm').exec(said.value)?.[1];
+  if (field('USAGE') === 'filesystem') return ok(field('TYPE'));
+  const what = field('TYPE') ?? 'partitions';
+  return refuse(`the disk holds ${what} and no file system: empty it, or use volumeMode Block`);
+}
+
+/** Looks at bytes that were surely read. Otherwise a server that fails for a moment would have its data formatted away. */
+async function signatureAtStart(device: string): Promise<Result<string | undefined>> {
+  const directory = await mkdtemp(join(tmpdir(), 'skein-disk-'));
+  try {
+    const start = join(directory, 'start');
+    const words = [`if=${device}`, `of=${start}`, 'bs=1M', 'count=4', 'status=none'];
+    const read = await runWithin(LOOK_LIMIT_MS, 'dd', words);
+    return read.ok ? await signatureOf(start) : read;
+  } finally {
+    await rm(directory, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,61 @@
+// What the kernel says of its iSCSI sessions and their devices. Reading this never waits for a target.
+
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+const SESSIONS = '/sys/class/iscsi_session';
+
+export interface Session {
+  readonly number: number;
+  /** Whether the target answers. */
+  readonly isAlive: boolean;
+  /** The file that makes the kernel look for a disk. */
+  readonly scan: string;
+  /** Names such as `sda`. */
+  readonly devices: readonly string[];
+}
+
+/** Sessions and devices go at any moment. */
+function unlessGone<T>(look: () => T): T | undefined {
+  try {
+    return look();
+  } catch (error) {
+    const { code = '' } = error as NodeJS.ErrnoException;
+    if (['ENOENT', 'ENODEV', 'ENOTDIR'].includes(code)) return undefined;
+    throw error;
+  }
+}
+
+const list = (path: string): readonly string[] => unlessGone(() => readdirSync(path)) ?? [];
+
+const read = (path: string): string => unlessGone(() => readFileSync(path, 'latin1').trim()) ?? '';
+
+/** Those of one interface, the oldest first. */
+export const sessionsOf = (name: string): readonly Session[] =>
+  list(SESSIONS)
+    .filter((session) => read(join(SESSIONS, session, 'ifacename')) === name)
+    .map((session) => {
+      const device = join(SESSIONS, session, 'device');
+      // Not by `join`, which would drop the link before it is followed.
+      const [host = ''] = list(`${device}/../scsi_host`);
+      const units = list(device)
+        .filter((one) => one.startsWith('target'))
+        .flatMap((target) => list(join(device, target)).map((unit) => join(device, target, unit)));
+      return {
+        number: Number(session.replace('session', '')),
+        isAlive: read(join(SESSIONS, session, 'state')) === 'LOGGED_IN',
+        scan: `/sys/class/scsi_host/${host}/scan`,
+        devices: units.flatMap((unit) => list(join(unit, 'block'))),
+      };
+    })
+    .toSorted((a, b) => a.number - b.number);
+
+/** The device that multipath has made of several ways to one disk, and what it calls that. */
+export function multipathOf(
+  devices: readonly string[],
+): { readonly device: string; readonly name: string } | undefined {
+  const device = devices
+    .flatMap((device) => list(`/sys/block/${device}/holders`))
+    .find((holder) => read(`/sys/block/${holder}/dm/uuid`).startsWith('mpath-'));
+  return device === undefined ? undefined : { device, name: read(`/sys/block/${device}/dm/name`) };
+}
