@@ -25,7 +25,7 @@ export interface IscsiDisk {
   readonly isReadOnly: boolean;
 }
 
-/** All may be repeated, and end within a minute even if a target never answers. */
+/** All may be repeated, and end by themselves even if a target never answers. */
 export interface IscsiDisks {
   /** Returns the device. One portal that answers is enough. Errors: unsupported (what this machine lacks), unavailable. */
   readonly connect: (disk: IscsiDisk) => Promise<Result<string>>;

@@ -9,8 +9,8 @@ import type { Result } from '../../../../../runtime/index.ts';
 /** How much of what it says is kept. */
 const OUTPUT_LIMIT = 16 * 1_024;
 
-/** Where administration programs lie, which not every user has in PATH. */
-const SYSTEM_PLACES = '/usr/local/sbin:/usr/sbin:/sbin';
+/** Not every user has those for administration in PATH, and not every peer is started with a PATH. */
+const SYSTEM_PLACES = '/usr/local/sbin:/usr/sbin:/sbin:/usr/bin:/bin';
 
 /**
  * Returns its output. Errors: not-found (no such program), timeout, and unavailable with what it said and `exitCode` in
@@ -27,7 +27,7 @@ export function runWithin(
       // In a group of its own, so that its helpers end with it.
       detached: true,
       stdio: ['ignore', 'pipe', 'pipe'],
-      env: { PATH: `${process.env['PATH'] ?? ''}:${SYSTEM_PLACES}`, LC_ALL: 'C' },
+      env: { PATH: [process.env['PATH'], SYSTEM_PLACES].filter(Boolean).join(':'), LC_ALL: 'C' },
     });
     let output = '';
     let errors = '';

@@ -40,12 +40,14 @@ export const createNodeIscsiDisks = (log: Logger): IscsiDisks => ({
 async function connect(disk: IscsiDisk, log: Logger): Promise<Result<string>> {
   const refused = refusalOf('iscsi');
   if (refused !== undefined) return failed(new SkeinError('unsupported', refused));
+  // Where they are built in, or nobody can load them, the next steps tell.
+  for (const module of ['iscsi_tcp', 'sd_mod']) await within('modprobe', module);
   const sessions = (): readonly Session[] => sessionsOf(interfaceOf(disk));
   if (sessions().length === 0) {
     const done = await logIn(disk, log);
     if (!done.ok) return done;
   }
-  await Promise.all(
+  const scans = await Promise.all(
     sessions()
       .filter(({ devices }) => devices.length === 0)
       .map(({ scan }) => within('sh', '-c', 'echo "0 0 $1" > "$2"', 'sh', String(disk.lun), scan)),
@@ -53,6 +55,8 @@ async function connect(disk: IscsiDisk, log: Logger): Promise<Result<string>> {
   const ways = await untilFound(sessions);
   const [first] = ways;
   if (first === undefined) {
+    const unasked = scans.find((scan) => !scan.ok);
+    if (unasked !== undefined) return unasked;
     const why = `target ${disk.target} shows this machine no disk with lun ${disk.lun}: check the number, and who may use it`;
     return failed(new SkeinError('not-found', why));
   }
@@ -67,8 +71,6 @@ async function connect(disk: IscsiDisk, log: Logger): Promise<Result<string>> {
 }
 
 async function logIn(disk: IscsiDisk, log: Logger): Promise<Result<unknown>> {
-  // Where they are built in, or nobody can load them, the next steps tell.
-  for (const module of ['iscsi_tcp', 'sd_mod']) await within('modprobe', module);
   const written = await writeRecords(disk);
   if (!written.ok) return written;
   const troubles = await Promise.all(

@@ -15,6 +15,7 @@ import { stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createFileWorker } from '../../../../../actors/node/containers/volumes/disk/file-worker.ts';
+import { runWithin } from '../../../../../actors/node/containers/volumes/disk/limited-program.ts';
 import { mountsBelow } from '../../../../../actors/node/containers/volumes/disk/mount-table.ts';
 import { createNodeVolumeDisk } from '../../../../../actors/node/containers/volumes/disk/node-volume-disk.ts';
 import { createNodeVolumeMounts } from '../../../../../actors/node/containers/volumes/disk/node-volume-mounts.ts';
@@ -25,6 +26,7 @@ import {
   failed,
   SkeinError,
 } from '../../../../../runtime/index.ts';
+import { HANG_MS } from '../../../../patience.ts';
 import { valueOf } from '../driver-compliance.ts';
 import { needsMounts } from './disk-harness.ts';
 import { mountHung } from './hung-mount.ts';
@@ -82,6 +84,14 @@ describe('containers/volumes/volume-mounts', () => {
     if (existsSync('/sbin/mount.nfs')) return;
     const nfs = await mounts.mount({ id: 'b', type: 'nfs', source: 's:/', options: [] });
     assert.match(nfs.ok ? '' : nfs.error.message, /cannot mount nfs: install .*nfs-common/);
+  });
+
+  it('find their programs although the peer has no PATH', async () => {
+    const path = process.env['PATH'];
+    delete process.env['PATH'];
+    const done = runWithin(HANG_MS, 'sh', ['-c', 'echo "$PATH"']);
+    process.env['PATH'] = path;
+    assert.match(valueOf(await done), /^\/.*:\/usr\/bin:/);
   });
 
   it('let other files be read while a disk or server does not answer, and go although it never does', async function () {
