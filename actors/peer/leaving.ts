@@ -10,6 +10,7 @@ import { bodyOf } from '../api/request/api-request.ts';
 import type { Status } from '../api/status.ts';
 import type { Objects } from '../objects/objects.ts';
 import { onlyCopies } from '../objects/storage/replicated-volumes.ts';
+import { onlySnapshots } from '../objects/storage/volume-copies.ts';
 
 /** How long the Node of a peer that has just started may take to appear in the log. */
 const REGISTERED_MS = 10_000;
@@ -104,9 +105,9 @@ export async function leaveZone(
   if (!cordoned.ok) return cordoned;
   const drained = await drain(objects, name, evict, clock);
   if (!drained.ok) return drained;
-  const why = onlyCopies(objects.view.list('PersistentVolume'), name);
+  const why = onlyCopies(objects.view.list('PersistentVolume'), name) ?? onlySnapshots(store.view, name);
   if (why !== undefined) {
-    return failed(new SkeinError('unavailable', `${why}: ask again then, or delete the claim`));
+    return failed(new SkeinError('unavailable', `${why}: ask again then, or delete it`));
   }
   // Their devices would go on without a peer that looks after them. A disk that does not answer keeps nobody here.
   await Promise.race([work?.leaveCopies(), wait(clock, COPIES_MS)]);

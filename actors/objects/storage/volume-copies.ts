@@ -77,6 +77,19 @@ export const allCopies = (records: Pick<StoreView, 'range'>): ReadonlyMap<string
     }),
   );
 
+/** The names of snapshots among the volumes begin so. */
+export const SNAPSHOT_PREFIX = 'snapshot-';
+
+/** Why a node must stay for snapshots, which have no PersistentVolume to say so; undefined if it need not. */
+export function onlySnapshots(records: Pick<StoreView, 'range'>, node: string): string | undefined {
+  const names = [...allCopies(records)]
+    .filter(([volume, { copies }]) => volume.startsWith(SNAPSHOT_PREFIX) && copies.current.join() === node)
+    .map(([volume]) => volume);
+  return names.length === 0
+    ? undefined
+    : `all data of ${names.join(', ')} is on ${node} alone, until a second copy has caught up`;
+}
+
 /** True while nobody has decided anything about the volume since it was read. */
 export const unchangedCopies = (volume: string, { revision }: ReadCopies): Compare => ({
   target: 'mod',

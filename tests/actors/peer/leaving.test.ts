@@ -18,7 +18,10 @@ describe('a peer that leaves', () => {
     let hasLeft = false;
     const parts = {
       objects,
-      store: { status: () => ({ voters: ['a', 'b'], learners: [], witnesses: [] }) },
+      store: {
+        status: () => ({ voters: ['a', 'b'], learners: [], witnesses: [] }),
+        view: { range: () => ({ kvs: [] }) },
+      },
       zoneLog: { leave: () => Promise.resolve(ok(undefined)) },
       mesh: {
         self: 'a',

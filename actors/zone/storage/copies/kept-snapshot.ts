@@ -5,7 +5,7 @@ import type { KubernetesObject } from '../../../kinds/kinds.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import { isEnding } from '../../../objects/finalizers.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import { copiesKey, readCopies, unchangedCopies } from '../../../objects/storage/volume-copies.ts';
+import { copiesKey, readCopies, SNAPSHOT_PREFIX, unchangedCopies } from '../../../objects/storage/volume-copies.ts';
 import type { Moment, Plan } from '../../duties/controller.ts';
 import { NO_PLAN } from '../../duties/controller.ts';
 import { CONTENT } from '../snapshots/snapshot-kinds.ts';
@@ -24,7 +24,7 @@ export function keepSnapshot(
   content: SnapshotContent,
   moment: Moment,
 ): Plan {
-  const name = content.status?.snapshotHandle ?? `snapshot-${content.metadata?.uid}`;
+  const name = content.status?.snapshotHandle ?? `${SNAPSHOT_PREFIX}${content.metadata?.uid}`;
   const read = readCopies(records, name);
   if (isEnding(content)) {
     // Each change of a record leads here again.

@@ -5,6 +5,7 @@ import { bound } from '../../../../actors/objects/volume-claims.ts';
 import {
   copiesKey,
   encodeCopies,
+  onlySnapshots,
   readCopies,
 } from '../../../../actors/objects/storage/volume-copies.ts';
 import type { VolumeCopies } from '../../../../actors/objects/storage/volume-copies.ts';
@@ -165,7 +166,9 @@ describe('copies of replicated volumes', () => {
     assert.deepEqual(nodes(), [kept, lost], 'most machines come back');
     await cluster.until('another machine has a copy', () => !nodes().includes(lost), 180_000);
     assert.deepEqual(nodes(), [kept, NODES.find((node) => node !== kept && node !== lost)]);
-    assert.deepEqual(recordOf(cluster, name())!.current, [kept]);
+    const whyStay = (node: string) => onlySnapshots(cluster.eye().store.view, node);
+    assert.match(whyStay(kept) ?? '', new RegExp(`all data of ${name()} is on ${kept} alone`));
+    assert.equal(whyStay(nodes()[1]!), undefined);
   });
 
   it('are what snapshots consist of', async () => {
