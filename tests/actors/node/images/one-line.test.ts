@@ -23,14 +23,16 @@ import {
 import { createMemoryMeshes } from './memory-meshes.ts';
 
 const PEERS = Array.from({ length: 10 }, (_, index) => `peer-${index}`);
-const LAYER_BYTES = 1 << 18;
+const LAYERS = 5;
+/** Of the whole image. */
+const MEGABYTES = Number(process.env['SKEIN_IMAGE_MB'] ?? 1.3);
 
 const digestOf = (bytes: Uint8Array): string =>
   `sha256:${createHash('sha256').update(bytes).digest('hex')}`;
 
 describe('an image for ten machines', () => {
   const directory = mkdtempSync(join(tmpdir(), 'skein-line-'));
-  const parts = [Buffer.from('{}'), ...PEERS.slice(5).map(() => randomBytes(LAYER_BYTES))];
+  const parts = [Buffer.from('{}'), ...Array.from({ length: LAYERS }, () => randomBytes(Math.ceil((MEGABYTES * 1e6) / LAYERS)))];
   const [config, ...layers] = parts.map((bytes) => ({
     digest: digestOf(bytes),
     size: bytes.length,
@@ -90,10 +92,12 @@ describe('an image for ten machines', () => {
     const get = async (kind: string, digest: string): Promise<void> => {
       const path = name.replace(/\/(.*)@.*/, `/v2/$1/${kind}/${digest}`);
       const answer = await fetch(`http://${path}`, { headers: { authorization } });
-      assert.equal(digestOf(new Uint8Array(await answer.arrayBuffer())), digest);
+      const hash = createHash('sha256');
+      for await (const chunk of answer.body!) hash.update(chunk as Uint8Array);
+      assert.equal(`sha256:${hash.digest('hex')}`, digest);
     };
     await get('manifests', digestOf(manifest));
-    await Promise.all(parts.map((bytes) => get('blobs', digestOf(bytes))));
+    await Promise.all([config!, ...layers].map(({ digest }) => get('blobs', digest)));
     assert.deepEqual(close(), []);
   };
 
