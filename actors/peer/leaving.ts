@@ -105,7 +105,8 @@ export async function leaveZone(
   if (!cordoned.ok) return cordoned;
   const drained = await drain(objects, name, evict, clock);
   if (!drained.ok) return drained;
-  const why = onlyCopies(objects.view.list('PersistentVolume'), name) ?? onlySnapshots(store.view, name);
+  const why =
+    onlyCopies(objects.view.list('PersistentVolume'), name) ?? onlySnapshots(store.view, name);
   if (why !== undefined) {
     return failed(new SkeinError('unavailable', `${why}: ask again then, or delete it`));
   }

@@ -18,7 +18,7 @@ export interface Relay {
 }
 
 /** Reaches what `machine` reaches: all others too, and it lives on when the machine's programs are killed. */
-export function createRelay(machine: Machine): Relay {
+export function createRelay(machine: Pick<Machine, 'inside'>): Relay {
   const [program, ...words] = [...machine.inside, process.execPath, PROGRAM];
   const child = spawn(program, words, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] });
   const gone = once(child, 'exit');

@@ -34,6 +34,8 @@ interface ZonePeer {
 export interface PeerPlace {
   /** Words before a program that run it there. */
   readonly inside: readonly string[];
+  /** The same for commands that ask it, where they run elsewhere. */
+  readonly beside?: readonly string[];
   /** Where it listens, and how its pods run. */
   readonly words: readonly string[];
   /** From the URL of its API there to the one that leads to it from here. */
@@ -141,7 +143,8 @@ export function createSmallZone(
   };
 
   const ask = (name: string, words: readonly string[], input = ''): Promise<Ran> => {
-    const [program, ...others] = [...places.get(name)!.inside, process.execPath, PROGRAM];
+    const { inside, beside = inside } = places.get(name)!;
+    const [program, ...others] = [...beside, process.execPath, PROGRAM];
     const environment = { SKEIN_KUBECONFIG: known.get(name)!.kubeconfig };
     return run(program, [...others, ...words], environment, input);
   };

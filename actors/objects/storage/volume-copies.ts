@@ -83,7 +83,10 @@ export const SNAPSHOT_PREFIX = 'snapshot-';
 /** Why a node must stay for snapshots, which have no PersistentVolume to say so; undefined if it need not. */
 export function onlySnapshots(records: Pick<StoreView, 'range'>, node: string): string | undefined {
   const names = [...allCopies(records)]
-    .filter(([volume, { copies }]) => volume.startsWith(SNAPSHOT_PREFIX) && copies.current.join() === node)
+    .filter(
+      ([volume, { copies }]) =>
+        volume.startsWith(SNAPSHOT_PREFIX) && copies.current.join() === node,
+    )
     .map(([volume]) => volume);
   return names.length === 0
     ? undefined

@@ -1,8 +1,8 @@
 // Machines with kernels of their own, on a network without a way out, for what needs devices of the kernel.
 //
-//     a bridge in a namespace: 10.91.0.0/24
-//              |              |
-//             .1             .2       kernels, each a process of this machine
+//     a bridge in a namespace: 10.91.0.254/24
+//          |       |       |
+//         .1      .2      .3       kernels, each a process of this machine
 
 import { execFile } from 'node:child_process';
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, truncateSync } from 'node:fs';
@@ -15,6 +15,9 @@ import { HANG_MS } from '../../patience.ts';
 const run = promisify(execFile);
 const RUN_IN_KERNEL = resolve('tests/e2e/kernels/in-kernel.sh');
 const DISK_BYTES = 2 ** 30;
+
+/** Where kernels reach the programs that run `beside` them. */
+export const BRIDGE_ADDRESS = '10.91.0.254';
 
 const packages = [
   { name: 'user-mode-linux', holds: '/usr/bin/linux.uml' },
@@ -31,7 +34,9 @@ export async function kernelTrouble(
 }
 
 export interface KernelNetwork {
-  /** Words that run a program of this machine there, in a new machine with files below `directory`. */
+  /** Words that run a program in that network, on the kernel of this machine. */
+  readonly beside: readonly string[];
+  /** Words that run a program of this machine there, in a new machine with files below `directory`. Its disk outlives it. */
   readonly kernel: (directory: string, number: number) => readonly string[];
   /** As if its power were cut. Nothing happens if that was so before. */
   readonly cutPower: (directory: string, number: number) => void;
@@ -45,14 +50,17 @@ export async function openKernelNetwork(): Promise<KernelNetwork> {
   const inside = ['nsenter', `--net=/run/netns/${name}`];
   await ip('-n', name, 'link', 'set', 'lo', 'up');
   await ip('-n', name, 'link', 'add', 'bridge', 'type', 'bridge');
-  await ip('-n', name, 'link', 'set', 'bridge', 'up');
-  for (const tap of ['tap1', 'tap2']) {
+  await ip('-n', name, 'address', 'add', `${BRIDGE_ADDRESS}/24`, 'dev', 'bridge');
+  // Otherwise it has the address of one of its ports.
+  await ip('-n', name, 'link', 'set', 'bridge', 'address', '02:00:00:00:00:fe', 'up');
+  for (const tap of ['tap1', 'tap2', 'tap3']) {
     await ip('-n', name, 'tuntap', 'add', tap, 'mode', 'tap');
     await ip('-n', name, 'link', 'set', tap, 'master', 'bridge', 'up');
   }
   const placeOf = (directory: string, number: number): string =>
     join(directory, `kernel-${number}`);
   return {
+    beside: inside,
     kernel: (directory, number) => {
       const place = placeOf(directory, number);
       mkdirSync(place);

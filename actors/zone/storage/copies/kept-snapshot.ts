@@ -5,7 +5,12 @@ import type { KubernetesObject } from '../../../kinds/kinds.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import { isEnding } from '../../../objects/finalizers.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import { copiesKey, readCopies, SNAPSHOT_PREFIX, unchangedCopies } from '../../../objects/storage/volume-copies.ts';
+import {
+  copiesKey,
+  readCopies,
+  SNAPSHOT_PREFIX,
+  unchangedCopies,
+} from '../../../objects/storage/volume-copies.ts';
 import type { Moment, Plan } from '../../duties/controller.ts';
 import { NO_PLAN } from '../../duties/controller.ts';
 import { CONTENT } from '../snapshots/snapshot-kinds.ts';

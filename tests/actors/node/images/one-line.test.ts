@@ -32,7 +32,10 @@ const digestOf = (bytes: Uint8Array): string =>
 
 describe('an image for ten machines', () => {
   const directory = mkdtempSync(join(tmpdir(), 'skein-line-'));
-  const parts = [Buffer.from('{}'), ...Array.from({ length: LAYERS }, () => randomBytes(Math.ceil((MEGABYTES * 1e6) / LAYERS)))];
+  const parts = [
+    Buffer.from('{}'),
+    ...Array.from({ length: LAYERS }, () => randomBytes(Math.ceil((MEGABYTES * 1e6) / LAYERS))),
+  ];
   const [config, ...layers] = parts.map((bytes) => ({
     digest: digestOf(bytes),
     size: bytes.length,

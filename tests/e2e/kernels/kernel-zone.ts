@@ -1,0 +1,63 @@
+// A zone of two whole peers on kernels of their own, and a third one beside them that has no such devices.
+
+import { dirname } from 'node:path';
+import { createRelay } from '../../containerd/relay.ts';
+import { createSmallZone } from '../small-zone.ts';
+import type { SmallZone } from '../small-zone.ts';
+import { BRIDGE_ADDRESS, openKernelNetwork } from './kernel-network.ts';
+
+export const KERNEL_PEERS: readonly string[] = ['one', 'two'];
+/** It founds the zone, and keeps its power. */
+export const THIRD_PEER = 'three';
+
+const SPARE = 3;
+const MESH_PORT = 7460;
+const API_PORT = 6443;
+
+export interface KernelZone extends SmallZone {
+  /** Words that run a program on the machine of the third peer. */
+  readonly beside: readonly string[];
+  /** Words that run a program on one more kernel, at 10.91.0.3, with `--data=` in the zone's directory. */
+  readonly spare: () => readonly string[];
+  /** Resolves when the machine is off. `start` gives it power again. */
+  readonly cutPower: (name: string) => Promise<void>;
+}
+
+/** All three are ready. `before` are words that run the peers on the kernels, such as a script that starts a service first. */
+export async function startKernelZone(before: readonly string[] = []): Promise<KernelZone> {
+  const network = await openKernelNetwork();
+  const { beside } = network;
+  const relay = createRelay({ inside: beside });
+  const numberOf = (name: string): number => KERNEL_PEERS.indexOf(name) + 1;
+  const zone = createSmallZone((name) => {
+    const isThird = name === THIRD_PEER;
+    const address = isThird ? BRIDGE_ADDRESS : `10.91.0.${numberOf(name)}`;
+    return Promise.resolve({
+      inside: isThird ? beside : [...network.kernel(directory, numberOf(name)), ...before],
+      beside,
+      words: [`--mesh-listen=${address}:${MESH_PORT}`, `--api-listen=${address}:${API_PORT}`],
+      reach: async () => `https://${await relay.to(address, API_PORT)}`,
+    });
+  });
+  const directory = dirname(zone.directoryOf(THIRD_PEER));
+  const end = async (): Promise<void> => {
+    for (const number of [1, 2, SPARE]) network.cutPower(directory, number);
+    try {
+      await zone.end();
+    } finally {
+      await relay.close();
+      await network.close();
+    }
+  };
+  try {
+    for (const name of [THIRD_PEER, ...KERNEL_PEERS]) await zone.start(name);
+  } catch (error) {
+    await end();
+    throw error;
+  }
+  const cutPower = async (name: string): Promise<void> => {
+    network.cutPower(directory, numberOf(name));
+    await zone.exited(name);
+  };
+  return { ...zone, beside, spare: () => network.kernel(directory, SPARE), cutPower, end };
+}
