@@ -58,3 +58,13 @@ export const endpoint = (address: string, place: Numbered): string =>
 /** The address of the other machine in what `drbdsetup show` prints. */
 export const otherAddressIn = (shown: string): string | undefined =>
   /_remote_host\s*\{[^}]*address\s+ipv[46]\s+\[?([^\s;\]]+?)\]?:\d+;/.exec(shown)?.[1];
+
+export const DISK_OPTIONS: readonly string[] = [
+  '--fencing=resource-and-stonith',
+  '--on-io-error=detach',
+  // While a pod writes, DRBD would let a copy catch up at 250 KB a second, and the data would be on one machine for hours.
+  // This leaves the pod most of a line of one gigabit.
+  '--c-min-rate=20M',
+  '--resync-rate=20M',
+  '--c-fill-target=1M',
+];

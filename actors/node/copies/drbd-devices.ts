@@ -25,6 +25,7 @@ import {
 import { moduleVersion, parseDevices } from './device.ts';
 import {
   ALLOWED,
+  DISK_OPTIONS,
   endpoint,
   FENCE_PROGRAM,
   fileBytes,
@@ -48,12 +49,6 @@ const SETUP_PLACES = ['/lib/drbd/drbdsetup-84', '/usr/lib/drbd/drbdsetup-84'];
 /** To make a file system, to let it grow, or to mount it after a power failure. Large volumes take long. */
 const FORMAT_MS = 50_000;
 const CONNECT_MS = 12_000;
-
-/**
- * While a pod writes, DRBD would let a copy catch up at 250 KB a second, and the data would be on one machine for hours.
- * This leaves the pod most of a line of one gigabit.
- */
-const CATCHING_UP = ['--c-min-rate=20M', '--resync-rate=20M', '--c-fill-target=1M'];
 
 const NOTHING: Promise<Result<unknown>> = Promise.resolve(ok(undefined));
 
@@ -143,10 +138,7 @@ export function createDrbdDevices({ directory, address }: DrbdPlaces): CopyDevic
       () => findNotes(place, fileOf(place, id)),
       () => setup('new-resource', resource),
       () => setup('new-minor', resource, minor, '0'),
-      () => {
-        const options = ['--fencing=resource-and-stonith', '--on-io-error=detach'];
-        return setup('attach', minor, disk, disk, 'internal', ...options, ...CATCHING_UP);
-      },
+      () => setup('attach', minor, disk, disk, 'internal', ...DISK_OPTIONS),
     );
   };
 

@@ -1,6 +1,6 @@
 // Asks every member for its report, all at once, with a deadline.
 
-import { VOLUME_PACKAGES } from '../containers/volumes/volume-packages.ts';
+import { VOLUME_PACKAGES } from '../../objects/storage/volume-packages.ts';
 import type { Member, Mesh, PeerId } from '../../../mesh/index.ts';
 import { formatAddress } from '../../../runtime/index.ts';
 import type { ActorSystem, Clock } from '../../../runtime/index.ts';

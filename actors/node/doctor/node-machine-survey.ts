@@ -7,8 +7,7 @@ import { connect } from 'node:net';
 import { release } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { unmountableTypes } from '../containers/volumes/disk/volume-programs.ts';
-import { VOLUME_PACKAGES } from '../containers/volumes/volume-packages.ts';
+import { unmountableTypes, VOLUME_PACKAGES } from '../../objects/storage/volume-packages.ts';
 import { closedPorts, refusesForwarding } from './firewall-rules.ts';
 import type { MachineSurvey } from './machine-survey.ts';
 
@@ -164,7 +163,7 @@ function readKernel(): Partial<MachineSurvey> {
   const ports = read('/proc/sys/net/ipv4/ip_local_port_range')?.split(/\s+/).map(Number);
   const most = /^Max open files\s+(\d+)/m.exec(read('/proc/self/limits') ?? '')?.[1];
   const programs = NETWORK_PROGRAMS.find((path) => list(path).length > 0);
-  const unmountable = unmountableTypes();
+  const unmountable = unmountableTypes(existsSync);
   const withoutModule = Object.entries(VOLUME_PACKAGES).flatMap(([type, { module }]) =>
     hasModule(module) ? [] : [type],
   );
@@ -183,7 +182,7 @@ function readKernel(): Partial<MachineSurvey> {
             .slice(0, 32)
         : unified.split(' '),
     ...(filesystems !== undefined && { hasOverlay: /\boverlay$/m.test(filesystems) }),
-    ...(unmountable.length > 0 && { unmountable: [...unmountable] }),
+    ...(unmountable.length > 0 && { unmountable }),
     ...(withoutModule.length > 0 && { withoutModule }),
     ...(forwards !== undefined && { forwards: forwards === '1' }),
     ...(ports?.length === 2 && { outgoingPorts: [ports[0]!, ports[1]!] }),

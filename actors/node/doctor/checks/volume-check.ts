@@ -1,7 +1,7 @@
 // Finds machines that lack the program or the module for volumes which the zone uses, and volumes that wait for a lost machine.
 
 import { sayingOff } from '../../../objects/storage/volume-holders.ts';
-import { VOLUME_PACKAGES } from '../../containers/volumes/volume-packages.ts';
+import { VOLUME_PACKAGES } from '../../../objects/storage/volume-packages.ts';
 import type { Check } from '../finding.ts';
 
 export const volumeCheck: Check = ({ peers, volumeTypes = [] }) =>

@@ -20,3 +20,11 @@ export const VOLUME_PACKAGES: Readonly<Record<string, VolumePackage>> = {
     module: 'iscsi_tcp',
   },
 };
+
+const PLACES = ['/sbin', '/usr/sbin', '/usr/bin'];
+
+/** The types whose program is missing. */
+export const unmountableTypes = (isThere: (path: string) => boolean): string[] =>
+  Object.entries(VOLUME_PACKAGES).flatMap(([type, { program }]) =>
+    PLACES.some((place) => isThere(`${place}/${program}`)) ? [] : [type],
+  );
