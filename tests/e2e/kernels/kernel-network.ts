@@ -22,7 +22,8 @@ export const BRIDGE_ADDRESS = '10.91.0.254';
 const packages = [
   { name: 'user-mode-linux', holds: '/usr/bin/linux.uml' },
   { name: 'drbd-utils', holds: '/sbin/drbdsetup' },
-  { name: 'busybox', holds: '/usr/bin/busybox' },
+  // The other busybox would take its place, and does not run in the images of tests.
+  { name: 'busybox-static', holds: '/usr/bin/busybox' },
 ];
 
 /** Why there can be none here, as a sentence; undefined when there can. Installs what is missing. */
