@@ -17,6 +17,8 @@ const REGISTRY = /^(?:[A-Za-z0-9](?:[A-Za-z0-9.-]*[A-Za-z0-9])?|\[[0-9a-fA-F:]+\
 const TAG = /^\w[\w.-]{0,127}$/;
 const DIGEST = /^[A-Za-z][A-Za-z0-9]*(?:[-_+.][A-Za-z][A-Za-z0-9]*)*:[0-9a-fA-F]{32,}$/;
 const REPOSITORY_LIMIT = 255;
+/** Container engines take these as if no registry were named, and find an image only by the name that results. */
+const HUB_NAMES: ReadonlySet<string> = new Set(['docker.io', 'index.docker.io']);
 
 /** Undefined when the text is not the name of an image. */
 export function parseImageReference(text: string): ImageReference | undefined {
@@ -41,10 +43,11 @@ export function parseImageReference(text: string): ImageReference | undefined {
 function placeOf(path: string): Pick<ImageReference, 'registry' | 'repository'> {
   const slash = path.indexOf('/');
   const first = path.slice(0, Math.max(0, slash));
-  if (/[.:]/.test(first) || first === 'localhost' || /[A-Z]/.test(first)) {
-    return { registry: first, repository: path.slice(slash + 1) };
-  }
-  return { registry: 'docker.io', repository: slash === -1 ? `library/${path}` : path };
+  const isRegistry = /[.:A-Z]/.test(first) || first === 'localhost';
+  const repository = isRegistry ? path.slice(slash + 1) : path;
+  if (isRegistry && !HUB_NAMES.has(first)) return { registry: first, repository };
+  const isOfficial = !repository.includes('/');
+  return { registry: 'docker.io', repository: isOfficial ? `library/${repository}` : repository };
 }
 
 /** The full name, equal for different spellings of one image; the text itself when it is no name. */
