@@ -1,4 +1,4 @@
-// Finds whole numbers in a JSON text that JavaScript cannot hold. They are rounded when the text is parsed.
+// Finds whole numbers in a JSON text that come back otherwise once JavaScript has parsed and written them.
 
 import { endOfString } from './duplicate-fields.ts';
 
@@ -17,7 +17,7 @@ export function roundedNumbers(text: string): readonly string[] {
     }
     number.lastIndex = at;
     const [token = ''] = number.exec(text) ?? [];
-    if (WHOLE.test(token) && BigInt(token) !== BigInt(Number(token))) found.add(token);
+    if (WHOLE.test(token) && String(Number(token)) !== token) found.add(token);
     at += token.length || 1;
   }
   return [...found];

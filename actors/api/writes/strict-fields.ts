@@ -108,7 +108,7 @@ export function checkDuplicateFields(exchange: Exchange, other?: string): void {
   if (validation === 'Ignore' || mediaTypeOf(type) === PROTOBUF_TYPE) return;
   const text = textOf(request.body);
   for (const number of roundedNumbers(text).slice(0, TOLD_LIMIT)) {
-    exchange.warnings.push(`${number} is kept as ${BigInt(Number(number))}: write it as a text`);
+    exchange.warnings.push(`${number} is kept as ${Number(number)}: write it as a text`);
   }
   const isStrict = validation === 'Strict';
   if (route.verb !== 'patch')

@@ -1,6 +1,8 @@
 // A field that a body contains twice is refused or warned of, in the words of kube-apiserver 1.35.
 
 import assert from 'node:assert/strict';
+import { GEESE } from '../kinds/custom/sample-definitions.ts';
+import { createDefiningFixture, DEFINITIONS } from './definition-fixture.ts';
 import type { Fixture } from './gateway-fixture.ts';
 import { createFixture, deployment, pod } from './gateway-fixture.ts';
 
@@ -209,5 +211,17 @@ describe('fields that are given twice', () => {
     const told = [answer.headers['warning'] ?? []].flat().join();
     assert.match(told, /9007199254740993 is kept as 9007199254740992: write it as a text/);
     assert.doesNotMatch(told, /9007199254740995/);
+  });
+
+  it('warns of a large number only if it is read back with other digits, and names these', async () => {
+    const { ask } = await createDefiningFixture();
+    const warningsOf = async (maximum: string): Promise<string> => {
+      const text = JSON.stringify(GEESE).replace('"openAPIV3Schema":{', `$&"maximum":${maximum},`);
+      const answer = await ask('POST', `${DEFINITIONS}?dryRun=All`, Buffer.from(text));
+      assert.equal(answer.status, 201);
+      return [answer.headers['warning'] ?? []].flat().join();
+    };
+    assert.equal(await warningsOf('9223372036854775000'), '');
+    assert.match(await warningsOf(`${2n ** 60n}`), /846976 is kept as 1152921504606847000/);
   });
 });
