@@ -1,5 +1,6 @@
 // Runs all checks on one examination. To add a check, write a file in checks/ and name it here.
 
+import { apiServiceCheck } from './checks/api-service-check.ts';
 import { backupCheck } from './checks/backup-check.ts';
 import { certificateCheck } from './checks/certificate-check.ts';
 import { clockCheck, timeServiceCheck } from './checks/clock-check.ts';
@@ -53,6 +54,7 @@ const checks: readonly Check[] = [
   singleWriterCheck,
   copiesCheck,
   webhookCheck,
+  apiServiceCheck,
   certificateCheck,
   backupCheck,
   receiverCheck,

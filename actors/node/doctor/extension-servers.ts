@@ -5,6 +5,8 @@ import type {
   Webhook,
   WebhookClientConfig,
 } from '../../kinds/admissionregistration/admission-kinds.ts';
+import { AVAILABLE } from '../../kinds/apiregistration/api-service.ts';
+import { findCondition } from '../../kinds/meta/conditions.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import { converterId } from './extension-memory.ts';
 import { serverAt } from '../../objects/services/certificate-life.ts';
@@ -19,6 +21,8 @@ export interface ExtensionServer {
   readonly webhook?: { readonly id: string; readonly title: string };
   /** Whether all goes on if the object is deleted. */
   readonly isDispensable?: boolean;
+  /** Of an API server that does not answer. */
+  readonly away?: { readonly since: string | undefined; readonly why: string | undefined };
 }
 
 const serverOf = (client: WebhookClientConfig): string => serverAt(addressOf(client, 0));
@@ -46,7 +50,12 @@ export function extensionServers(view: Pick<ObjectView, 'list'>): readonly Exten
   const apis = view.list('APIService').flatMap((service) => {
     const place = placeOfServer(service);
     const object = `apiservice ${service.metadata?.name}`;
-    return place === undefined ? [] : [{ object, server: serverOf({ service: place }) }];
+    if (place === undefined) return [];
+    const server = serverOf({ service: place });
+    const available = findCondition(service.status?.conditions ?? [], AVAILABLE);
+    if (available?.status !== 'False') return [{ object, server }];
+    const away = { since: available.lastTransitionTime, why: available.message };
+    return [{ object, server, away }];
   });
   return [...webhooks, ...converters, ...apis];
 }

@@ -34,6 +34,7 @@ const AFTER_MS: Readonly<Record<string, number>> = {
   'single writers': 5 * MINUTE_MS,
   volumes: 5 * MINUTE_MS,
   webhooks: 5 * MINUTE_MS,
+  'api services': 5 * MINUTE_MS,
   room: 5 * MINUTE_MS,
   engine: 5 * MINUTE_MS,
   // It is tried again for a while before.

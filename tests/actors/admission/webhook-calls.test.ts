@@ -11,6 +11,7 @@ import { printMetrics } from '../../../actors/node/telemetry/metrics/metric-fami
 import { createWebhookMeter } from '../../../actors/node/telemetry/metrics/webhook-meter.ts';
 import type { ObjectView } from '../../../actors/objects/objects.ts';
 import { GEESE } from '../kinds/custom/sample-definitions.ts';
+import { manifest } from '../kinds/manifests.ts';
 import { createTestClock, pod } from '../api/gateway-fixture.ts';
 import type { TestClock } from '../api/gateway-fixture.ts';
 import { createAdmissionFixture, patchOf, ruleFor, webhook } from './admission-fixture.ts';
@@ -130,6 +131,29 @@ describe('questions to webhooks', () => {
     assert.deepEqual(findings(options.objects.view, clock, { a: memory }), [
       `fault | the conversion webhook of customresourcedefinition ${metadata!.name} fails: 1 request refused since 2026-11-22T12:00:00Z (no answer within 30 s) | mend its server`,
     ]);
+  });
+});
+
+describe('API servers of users', () => {
+  it('are told by the doctor while they are away', async () => {
+    const { json, options } = await createAdmissionFixture();
+    const services = '/apis/apiregistration.k8s.io/v1/apiservices';
+    const made = await json('POST', services, manifest('APIService'));
+    const told = (): readonly string[] => findings(options.objects.view, createTestClock(), {});
+    const judge = async (status: string, message: string): Promise<void> => {
+      const path = `${services}/v1.metrics.example.com`;
+      const lastTransitionTime = '2026-11-22T12:00:00Z';
+      const conditions = [{ type: 'Available', status, message, lastTransitionTime }];
+      await json('PUT', `${path}/status`, { ...(await json('GET', path)), status: { conditions } });
+    };
+    assert.equal(made['kind'], 'APIService');
+    assert.deepEqual(told(), [], 'nobody has asked it yet');
+    await judge('False', 'no pod is ready');
+    assert.deepEqual(told(), [
+      'fault | the server of apiservice v1.metrics.example.com is away since 2026-11-22T12:00:00Z, so its requests get 503 (no pod is ready) | mend it, or go on without it: kubectl delete apiservice v1.metrics.example.com',
+    ]);
+    await judge('True', 'all checks passed');
+    assert.deepEqual(told(), []);
   });
 });
 

@@ -1,0 +1,20 @@
+// Finds API servers of users that do not answer. Clients that ask for all groups stumble over them.
+
+import type { Check, Finding } from '../finding.ts';
+
+export const apiServiceCheck: Check = ({ servers = [] }) =>
+  servers.flatMap(({ object, away }): readonly Finding[] => {
+    if (away === undefined) return [];
+    const since = away.since === undefined ? '' : ` since ${away.since}`;
+    const why = away.why === undefined ? '' : ` (${away.why})`;
+    return [
+      {
+        check: 'api services',
+        severity: 'fault',
+        peers: [],
+        about: object,
+        sentence: `the server of ${object} is away${since}, so its requests get 503${why}`,
+        remedy: `mend it, or go on without it: kubectl delete ${object}`,
+      },
+    ];
+  });
