@@ -265,7 +265,8 @@ export async function create(exchange: Exchange): Promise<ApiResponse> {
   const body = placed(exchange, decodeObject(request.body, request.headers['content-type']));
   checkDuplicateFields(exchange);
   const metadata = body['metadata'] as JsonObject;
-  if (namesRevision(metadata)) {
+  // Clients try out copies of objects that they have read, and Kubernetes lets them.
+  if (namesRevision(metadata) && !dryRunOf(exchange)) {
     throw badRequest('resourceVersion should not be set on objects to be created');
   }
   const isGenerated = (metadata['name'] ?? '') === '';

@@ -87,6 +87,16 @@ describe('a write', () => {
       assert.equal((await fixture.json('POST', `${PODS}?dryRun=Some`, pod('c')))['code'], 422);
     });
 
+    it('takes a copy of an object with its resourceVersion on a dry run, and only then', async () => {
+      const read = await fixture.json('POST', PODS, pod('a'));
+      const copy = { ...read, metadata: { ...metadataOf(read), name: 'b' } };
+      assert.equal((await fixture.json('POST', `${PODS}?dryRun=All`, copy))['kind'], 'Pod');
+      const same = await fixture.json('POST', `${PODS}?dryRun=All`, read);
+      assert.equal(same['reason'], 'AlreadyExists');
+      const refused = await fixture.json('POST', PODS, copy);
+      assert.match(String(refused['message']), /resourceVersion should not be set/);
+    });
+
     it('refuses, warns of, or ignores unknown fields as fieldValidation says', async () => {
       const body = deployment('web');
       specOf(body)['replicaz'] = 3;
