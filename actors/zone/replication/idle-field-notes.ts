@@ -8,7 +8,7 @@ import type { Controller, Plan } from '../duties/controller.ts';
 import { NO_PLAN } from '../duties/controller.ts';
 
 /** Most are written by peers. For a pod, the object with its template tells. */
-const UNTOLD: readonly KindId[] = ['EndpointSlice', 'Node', 'Pod'];
+const UNTOLD: readonly KindId[] = ['EndpointSlice', 'IPAddress', 'Node', 'Pod'];
 
 const isOwned = ({ metadata }: Stored<KindId>): boolean =>
   metadata?.ownerReferences?.some(({ controller }) => controller === true) ?? false;

@@ -1,7 +1,9 @@
 // An object whose fields have no effect says so in one Event, however often it changes.
 
 import assert from 'node:assert/strict';
-import { createCluster } from './cluster.ts';
+import { serviceAddressController } from '../../../../actors/zone/addressing/service-address-controller.ts';
+import { controllerDuty } from '../../../../actors/zone/duties/controller-actor.ts';
+import { createCluster, testService } from './cluster.ts';
 
 describe('notes on fields without effect', () => {
   it('are made when such a field is set, and not repeated by later changes', async () => {
@@ -30,5 +32,19 @@ describe('notes on fields without effect', () => {
     }));
     await cluster.run(5_000);
     assert.deepEqual(notes(), [['stored', expected, 1]]);
+  });
+
+  it('are not made about the IPAddress that the cluster itself shows for a Service', async () => {
+    const cluster = await createCluster(2, ['one'], {
+      duties: ({ objects }) => [controllerDuty(serviceAddressController, objects)],
+    });
+    const { view } = cluster.eye().objects;
+    const service = testService('web');
+    const spec = { ...service.spec, clusterIP: '10.96.0.7', clusterIPs: ['10.96.0.7'] };
+    await cluster.create('Service', { ...service, spec });
+    await cluster.until('its address is shown', () => view.list('IPAddress').length === 1);
+    await cluster.run(5_000);
+    const notes = view.list('Event').filter(({ reason }) => reason === 'WithoutEffect');
+    assert.deepEqual(notes, []);
   });
 });
