@@ -66,6 +66,7 @@ export const hostFlags: FlagDefinitions = {
   },
   taint: { value: 'K[=V]:EFFECT', repeatable: true, help: 'a taint of its node' },
   witness: { help: 'only vote, keep the log and answer the API: no node, no pods' },
+  'no-controllers': { help: 'run no scheduler and no controllers here, for tests of your own' },
   driver: {
     value: 'DRIVER',
     repeatable: true,
@@ -272,6 +273,7 @@ export async function hostOptions(
     ...when('logExportFile', pathOf('log-export', args, terminal)),
     ...when('metricsBudgetBytes', budgetOf(args, 'metrics-budget')),
     ...when('isWitness', witnessOf(args)),
+    ...(args.isSet('no-controllers') === true && { hasControllers: false }),
     ...when('drivers', driversOf(args)),
     ...when('criSocket', args.text('cri-socket')),
     ...when('network', networkOf(args)),

@@ -15,6 +15,8 @@ export interface PeerOptions {
   readonly isFounder: boolean;
   /** A witness votes and stores the log. It has no Node, runs no pods and serves no Services. */
   readonly isWitness?: boolean;
+  /** False: it takes only the duties that the API itself needs. */
+  readonly hasControllers?: boolean;
   /** The peers to contact first, besides those in the address book. */
   readonly introductions: readonly {
     readonly peer: PeerId;

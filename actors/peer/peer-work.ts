@@ -322,6 +322,7 @@ export function heldBy(records: Pick<StoreView, 'get'>, node: string) {
 
 /** All singleton duties of the zone. */
 export function zoneDuties(
+  { hasControllers }: PeerOptions,
   parts: OpenedParts,
   { certificates, backups, frontProxyKeys, acme, tellReceiver }: ApiPorts,
   clock: Clock,
@@ -345,6 +346,7 @@ export function zoneDuties(
       apiAuthority,
       () => speaks(store.view, 'kubernetes-slices'),
       series,
+      hasControllers === false,
     ),
     ...addressingDuties(store, objects, {
       isMember: (node) => store.view.get(nameKey(node)) !== undefined,

@@ -57,6 +57,7 @@ import { watchQuorum } from './alert-work.ts';
 import { admitWrites } from './admitted-writes.ts';
 import { createOffers } from './offers.ts';
 import { openTies } from './open-ties.ts';
+import { ownDuties } from './own-duties.ts';
 import { protocolAt } from './spoken-level.ts';
 import { zoneEntry } from './zone-entry.ts';
 import { othersInZone, peerHealth } from './peer-health.ts';
@@ -221,7 +222,8 @@ async function compose(
   const series = (): LeafSource => measuring.series;
   const readLog: PodStreams['logs'] = (...asked) =>
     known.streams?.logs(...asked) ?? Promise.resolve(failed(stillOpening()));
-  const duties = zoneDuties(parts, ports.api, clock, offerHere, ask, convert, series, readLog);
+  const { api } = ports;
+  const duties = zoneDuties(options, parts, api, clock, offerHere, ask, convert, series, readLog);
   known.judge = createPeerJudge({
     store,
     objects,
@@ -382,10 +384,9 @@ function spawnActors(
   });
   const source = { name, version, mesh, survey, extensions: told.extensions };
   system.spawn(doctorProtocol.path, doctorActor, source, supervision);
-  system.spawn('node-lifecycle', nodeLifecycleActor, { store, objects, mesh }, supervision);
-  const isMine = ({ isForWitnesses }: DutyDefinition): boolean =>
-    work !== undefined || isForWitnesses === true;
-  spawnDuties(parts, duties.filter(isMine));
+  const lifecycle = { store, objects, mesh, sparesForeignNodes: options.hasControllers === false };
+  system.spawn('node-lifecycle', nodeLifecycleActor, lifecycle, supervision);
+  spawnDuties(parts, ownDuties(duties, options));
   watchQuorum(parts, ports.api.tellReceiver);
 }
 

@@ -59,6 +59,8 @@ export interface HostOptions {
    * omitted later.
    */
   readonly isWitness?: boolean;
+  /** False: this peer runs no scheduler and no controllers, so that tests find objects as they left them. */
+  readonly hasControllers?: boolean;
   /** How much of the disk the logs of pods may take that are gone. Default: 5 %, from 256 MiB to 10 GiB. 0: none are kept. */
   readonly logBudgetBytes?: number;
   /** How long they are kept. Default: as long as there is room. */

@@ -200,6 +200,7 @@ async function run(prepared: Prepared): Promise<HostedPeer> {
       price: options.price,
       isFounder: credentials.founding !== undefined,
       isWitness: credentials.isWitness === true,
+      hasControllers: options.hasControllers !== false,
       introductions: credentials.introductions,
       api: prepared.api,
       onParts: async (parts) => {

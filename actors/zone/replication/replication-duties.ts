@@ -44,7 +44,7 @@ import { statefulSetController } from './stateful-set/stateful-set-controller.ts
 
 /**
  * The definitions of all duties, for which every peer competes. `apiAuthority` is a PEM certificate. For `isNameKnown`
- * see endpoints-controller.ts.
+ * see endpoints-controller.ts. `isBareApi` is true at a peer that stands in for an API server alone.
  */
 export function replicationDuties(
   store: Pick<Store, 'view' | 'watch'>,
@@ -53,6 +53,7 @@ export function replicationDuties(
   apiAuthority: () => string | undefined,
   isNameKnown: IsNameKnown = () => true,
   series?: () => LeafSource | undefined,
+  isBareApi = false,
 ): readonly DutyDefinition[] {
   const controllers = [
     deploymentController(store),
@@ -68,7 +69,7 @@ export function replicationDuties(
     endpointsController(isNameKnown),
     coreEndpointsController,
     mirroringController,
-    apiEndpointsController(store.view, isNameKnown),
+    apiEndpointsController(store.view, isNameKnown, isBareApi),
     flowSchemaController,
     policyController,
     idleFieldNotes,

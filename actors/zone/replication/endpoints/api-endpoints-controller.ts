@@ -64,12 +64,13 @@ function reconcileApiEndpoints(
   moment: Moment,
   records: Pick<StoreView, 'get'>,
   isNameKnown: IsNameKnown,
+  isAlwaysThere: boolean,
 ): Plan {
   const nodes = view.list('Node');
   const { namespace, name } = API_SERVICE;
   const known = view.get('Service', namespace, name);
   if (known === undefined) {
-    if (!nodes.some(hasEngine)) return NO_PLAN;
+    if (!isAlwaysThere && !nodes.some(hasEngine)) return NO_PLAN;
     const service = serviceAt(apiAddressOf(networkOf(records)));
     return contentPlan(view, 'Service', service, namespace, moment);
   }
@@ -80,9 +81,11 @@ function reconcileApiEndpoints(
 
 const KEY = workKey(API_SERVICE.namespace, API_SERVICE.name);
 
+/** `isAlwaysThere`: also where no container needs it, for clients that expect it of every API. */
 export const apiEndpointsController = (
   records: Pick<StoreView, 'get'>,
   isNameKnown: IsNameKnown,
+  isAlwaysThere: boolean,
 ): Controller => ({
   name: 'api-endpoints',
   writes: { Service: ['create'], EndpointSlice: ['create', 'update', 'delete'] },
@@ -95,5 +98,6 @@ export const apiEndpointsController = (
     return isApiService({ name: name ?? '', namespace: key.namespace }) ? [KEY] : [];
   },
   allKeys: () => [KEY],
-  reconcile: (view, _key, moment) => reconcileApiEndpoints(view, moment, records, isNameKnown),
+  reconcile: (view, _key, moment) =>
+    reconcileApiEndpoints(view, moment, records, isNameKnown, isAlwaysThere),
 });

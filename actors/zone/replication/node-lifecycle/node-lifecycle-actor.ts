@@ -7,6 +7,7 @@ import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import { unreachable } from '../../../../runtime/index.ts';
 import { dutiesHeldBy } from '../../duties/duty.ts';
 import { noteWrites } from '../../duties/notes.ts';
+import { peerOfNode } from '../../../objects/node-member.ts';
 import type { Objects, ObjectWrite } from '../../../objects/objects.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { AWAITED, evictedNode, lostNode, returnedNode } from './node-judgement.ts';
@@ -24,6 +25,8 @@ export interface NodeLifecycleArguments {
   readonly store: Store;
   readonly objects: Objects;
   readonly mesh: Pick<Mesh, 'memberNamed' | 'members' | 'onMember'>;
+  /** A Node that no peer has registered is left as it is. By default it counts as lost. */
+  readonly sparesForeignNodes?: boolean;
 }
 
 export type NodeLifecycleMessage =
@@ -129,8 +132,11 @@ function judgeAll(
   isSettled: boolean,
   ctx: NodeLifecycleContext,
 ): NodeLifecycleState {
-  const { objects, mesh } = state.args;
-  const cases = objects.view.list('Node').map((node): NodeCase => {
+  const { objects, mesh, sparesForeignNodes = false } = state.args;
+  const nodes = objects.view
+    .list('Node')
+    .filter((node) => !sparesForeignNodes || peerOfNode(node) !== undefined);
+  const cases = nodes.map((node): NodeCase => {
     const name = node.metadata?.name ?? '';
     const member = mesh.memberNamed(name);
     const status = member?.status ?? (isSettled ? 'unknown' : undefined);

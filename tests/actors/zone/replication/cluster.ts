@@ -94,6 +94,7 @@ export interface ClusterOptions extends KubeletOptions {
   /** What nodes and pods use; by default nobody knows. */
   readonly usage?: UsageCollection;
   readonly series?: LeafSource;
+  readonly sparesForeignNodes?: boolean;
   /** Further duties of each peer. */
   readonly duties?: (peer: ZonePeer) => readonly DutyDefinition[];
 }
@@ -116,6 +117,7 @@ export async function createCluster(
     await zone.until('a write of the test is answered', () => isDone);
     return done;
   };
+  const { sparesForeignNodes = false } = options;
   for (const peer of zone.peers) {
     const { store, objects, mesh } = peer;
     peer.sit([
@@ -130,7 +132,12 @@ export async function createCluster(
       ...schedulingDuties(store, objects, mesh),
       ...(options.duties?.(peer) ?? []),
     ]);
-    peer.system.spawn('node-lifecycle', nodeLifecycleActor, { store, objects, mesh });
+    peer.system.spawn('node-lifecycle', nodeLifecycleActor, {
+      store,
+      objects,
+      mesh,
+      sparesForeignNodes,
+    });
     startKubelet(peer, options);
   }
   const create: Cluster['create'] = async (kind, object) => {

@@ -10,8 +10,9 @@ import {
   FENCED,
   fenceKey,
 } from '../../../../actors/kinds/pod/single-writer.ts';
+import { UNKNOWN_GRACE_MS } from '../../../../actors/zone/replication/node-lifecycle/node-lifecycle-actor.ts';
 import type { Cluster } from './cluster.ts';
-import { createCluster, testDeployment, testService } from './cluster.ts';
+import { createCluster, testDeployment, testNode, testService } from './cluster.ts';
 
 const NAMES = ['one', 'two', 'three'];
 
@@ -104,6 +105,20 @@ describe('replication, end to end', () => {
     const alive = (): number =>
       cluster.readyPods().filter(({ spec }) => spec?.nodeName !== 'one').length;
     await cluster.until('six ready elsewhere', () => alive() === 6, 1_000);
+  });
+
+  it('takes a Node without a peer for lost, unless it is to spare those that no peer registered', async () => {
+    for (const sparesForeignNodes of [false, true]) {
+      const cluster = await createCluster(6, NAMES, { sparesForeignNodes });
+      const annotations = { 'skein.dev/peer-id': 'gone' };
+      await cluster.create('Node', testNode('foreign'));
+      await cluster.create('Node', testNode('gone', { metadata: { annotations } }));
+      await cluster.run(2 * UNKNOWN_GRACE_MS);
+      const readiness = (name: string) =>
+        cluster.eye().objects.view.get('Node', '', name)?.status?.conditions?.[0]?.status;
+      assert.equal(readiness('gone'), 'Unknown');
+      assert.equal(readiness('foreign'), sparesForeignNodes ? 'True' : 'Unknown');
+    }
   });
 
   it('makes a node ready again when its peer is back, and uses it', async () => {
