@@ -1,10 +1,11 @@
-// Adapter: the files of copies, and the loop devices that make disks of them.
+// Adapter: the files of copies, the loop devices that make disks of them, and where these are mounted.
 
 import { readdirSync, statSync } from 'node:fs';
-import { rm, statfs } from 'node:fs/promises';
+import { readFile, rm, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
+import { REPLICATED_MOUNTS } from '../../objects/storage/replicated-volumes.ts';
 import { runLimited } from './limited-program.ts';
 
 /** For one command. A step has a few of them. */
@@ -94,3 +95,15 @@ export async function resizeFile(file: string, bytes: number): Promise<Result<un
     },
   );
 }
+
+/** The pods' users can enter all directories above. */
+export const mountOf = (volume: string): string => join(REPLICATED_MOUNTS, volume);
+
+/** Not in the peer's own thread: the kernel lets nobody read its table while anybody mounts. */
+export async function mountedAmong(volumes: readonly string[]): Promise<readonly string[]> {
+  const table = volumes.length === 0 ? '' : await readFile('/proc/self/mountinfo', 'utf8');
+  return volumes.filter((volume) => table.includes(` ${mountOf(volume)} `));
+}
+
+export const isMounted = async (volume: string): Promise<boolean> =>
+  (await mountedAmong([volume])).length > 0;

@@ -10,13 +10,16 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { asSkeinError, failed, ok, SkeinError } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
-import { REPLICATED_MOUNTS, replicatedPath } from '../../objects/storage/replicated-volumes.ts';
+import { replicatedPath } from '../../objects/storage/replicated-volumes.ts';
 import type { CopyDevices, CopyPlace, DeviceStep, MachineCopies } from './copy-devices.ts';
 import {
   copyFiles,
   freeLoops,
   inOrder,
+  isMounted,
   loopOf,
+  mountedAmong,
+  mountOf,
   removeFile,
   resizeFile,
   run,
@@ -106,7 +109,7 @@ export function createDrbdDevices({ directory, address }: DrbdPlaces): CopyDevic
     for (const name of left) await rm(join(directory, name), { force: true });
   };
   const unmount = async ({ volume }: CopyPlace): Promise<Result<unknown>> =>
-    isMounted(mountOf(volume)) ? run('umount', mountOf(volume)) : ok(undefined);
+    (await isMounted(volume)) ? run('umount', mountOf(volume)) : ok(undefined);
 
   /**
    * DRBD keeps its notes at the end of the file, and moves them when the device grows. If the machine went off just
@@ -184,8 +187,8 @@ export function createDrbdDevices({ directory, address }: DrbdPlaces): CopyDevic
     const done = await inOrder(
       () => remove(place),
       // What programs have written, but the kernel still keeps in memory, belongs to it.
-      () =>
-        isMounted(mountOf(from)) ? run('sync', '-f', mountOf(from)) : run('sync', source.path),
+      async () =>
+        (await isMounted(from)) ? run('sync', '-f', mountOf(from)) : run('sync', source.path),
       () => run('cp', '--reflink=always', source.path, begun),
       () => run('mv', begun, fileOf(place, id)),
     );
@@ -292,7 +295,7 @@ export function createDrbdDevices({ directory, address }: DrbdPlaces): CopyDevic
             const words = ['-t', 'ext4', '-o', 'errors=remount-ro', device, mount];
             const done = await runLimited('mount', words, FORMAT_MS);
             // Its program may have been given up before the kernel was done.
-            return isMounted(mount) ? ok(undefined) : done;
+            return (await isMounted(place.volume)) ? ok(undefined) : done;
           },
           // Beside `lost+found`, which databases do not like in their directory.
           () => run('mkdir', '-p', '-m', '777', replicatedPath(place.volume)),
@@ -357,12 +360,11 @@ export function createDrbdDevices({ directory, address }: DrbdPlaces): CopyDevic
           if (to !== undefined) connections.set(number, to);
         }
         const files = copyFiles(directory);
-        const mounted = files.filter(({ volume }) => isMounted(mountOf(volume)));
         return ok<MachineCopies>({
           files,
           devices,
           connections: new Map(connections),
-          mounted: new Set(mounted.map(({ volume }) => volume)),
+          mounted: new Set(await mountedAmong(files.map(({ volume }) => volume))),
         });
       } catch (error) {
         return failed(asSkeinError(error));
@@ -378,12 +380,6 @@ export function createDrbdDevices({ directory, address }: DrbdPlaces): CopyDevic
     },
   };
 }
-
-/** The pods' users can enter all directories above. */
-const mountOf = (volume: string): string => join(REPLICATED_MOUNTS, volume);
-
-const isMounted = (path: string): boolean =>
-  readFileSync('/proc/self/mountinfo', 'utf8').includes(` ${path} `);
 
 /** Devices and ports belong to the machine, so one of its peers has them. The claim ends with the process. */
 function claimMachine(): Promise<boolean> {
