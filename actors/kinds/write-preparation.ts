@@ -1,6 +1,7 @@
 // Prepares an object for a write: validates it, fills in defaults, and sets the fields that only the server decides.
 
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.d.ts';
+import { formatFieldError } from './rules/field-errors.ts';
 import type { FieldError } from './rules/field-errors.ts';
 import { kindDefinition } from './kind-table.ts';
 import { SAID_METADATA } from './kind-definition.ts';
@@ -143,7 +144,7 @@ export function prepareUpdateOf<K extends KindId>(
     subresource !== undefined && isOfStatus(subresource)
       ? (strategy.validateStatus?.(object, before) ?? [])
       : [
-          ...strategy.validate(object),
+          ...newErrors(strategy, object, before),
           ...(part ?? { validate: strategy.validateUpdate }).validate(object, before),
         ];
   return verdict<K>(kind, object, read, [
@@ -152,6 +153,21 @@ export function prepareUpdateOf<K extends KindId>(
     ...validateMetadataUpdate(metadata, old),
     ...rules,
   ]);
+}
+
+/**
+ * What is wrong with the new state, unless the old one was wrong in the same way. Rules get stricter from release to
+ * release, and what was stored before must still be scaled, labelled and freed of its finalizers.
+ */
+function newErrors<K extends KindId>(
+  { validate }: Strategy<K>,
+  next: ObjectTypes[K],
+  old: Stored<K>,
+): readonly FieldError[] {
+  const errors = validate(next);
+  if (errors.length === 0) return errors;
+  const known = new Set(validate(old as ObjectTypes[K]).map(formatFieldError));
+  return errors.filter((error) => !known.has(formatFieldError(error)));
 }
 
 /** Completes a new object that the cluster makes of parts that were validated before. The given one is not changed. */

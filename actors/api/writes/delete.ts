@@ -25,7 +25,8 @@ const CONCURRENT_DELETES = 16;
 const SHOWN_WHEN_GONE: ReadonlySet<KindId> = new Set([
   ...(['Pod', 'PodTemplate', 'Service', 'ServiceAccount', 'ResourceQuota'] as const),
   ...(['PersistentVolume', 'PersistentVolumeClaim', 'StorageClass', 'VolumeAttachment'] as const),
-  ...(['CSIDriver', 'CSINode', 'CSIStorageCapacity', 'VolumeAttributesClass'] as const),
+  ...(['CSIDriver', 'CSINode', 'VolumeAttributesClass'] as const),
+  ...(['DeviceClass', 'ResourceSlice', 'ResourceClaim', 'ResourceClaimTemplate'] as const),
 ]);
 
 /** Namespaces that cannot be deleted. */
@@ -105,6 +106,8 @@ function asGone(kind: KindId, object: KubernetesObject): KubernetesObject {
     deletionGracePeriodSeconds: _grace,
     ...metadata
   } = object.metadata;
+  // The mark has counted as a change.
+  if (metadata.generation !== undefined) metadata.generation -= 1;
   return { ...object, metadata };
 }
 

@@ -25,6 +25,7 @@ const SCALARS: ReadonlySet<ValueType['kind']> = new Set([
   'duration',
   'int',
   'timestamp',
+  'type',
   'uint',
 ]);
 

@@ -42,6 +42,7 @@ export const customResourceDefinitionKind: KindDefinition<'CustomResourceDefinit
     validateUpdate: definitionErrors,
     hasStatus: true,
     countsGenerations: true,
+    needsRevision: true,
     prepareCreate: ({ metadata }) => {
       const finalizers = metadata!.finalizers ?? [];
       if (!finalizers.includes(CLEANUP_FINALIZER)) {

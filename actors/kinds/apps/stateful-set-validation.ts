@@ -5,6 +5,7 @@ import { invalid } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { notNegative, oneOf, optionalName, unchanged } from '../rules/field-rules.ts';
 import { labelProblems } from '../rules/name-rules.ts';
+import { validateClaimSpec } from '../core/persistent-volume-claim-validation.ts';
 import { isZeroShare, validateShare } from '../pod/share-validation.ts';
 import { notMoreThan, validateCounts } from '../status-counts.ts';
 import { validateWorkload } from './workload-validation.ts';
@@ -19,6 +20,9 @@ export function validateStatefulSet({ spec }: Readonly<StatefulSet>): Errors {
     ...optionalName('spec.serviceName', spec?.serviceName, labelProblems),
     ...notNegative('spec.ordinals.start', spec?.ordinals?.start),
     ...validateUpdateStrategy(spec?.updateStrategy),
+    ...(spec?.volumeClaimTemplates ?? []).flatMap((claim, i) =>
+      validateClaimSpec(claim.spec ?? {}, `spec.volumeClaimTemplates[${i}].spec`),
+    ),
   ];
   for (const field of ['whenDeleted', 'whenScaled'] as const) {
     const path = `spec.persistentVolumeClaimRetentionPolicy.${field}`;

@@ -23,7 +23,7 @@ type Errors = readonly FieldError[];
 export const validatePersistentVolumeClaim = ({ spec }: Readonly<PersistentVolumeClaim>): Errors =>
   validateClaimSpec(spec ?? {}, 'spec');
 
-/** Also used for the claims of ephemeral volumes. */
+/** Also used for the claims of ephemeral volumes and of stateful sets. */
 export function validateClaimSpec(spec: Readonly<PersistentVolumeClaimSpec>, path: string): Errors {
   const modes = spec.accessModes ?? [];
   const wanted = spec.resources?.requests?.['storage'];
@@ -56,6 +56,7 @@ function validateSource(path: string, source: TypedObjectReference | undefined):
   return [
     ...(name === '' ? [required(`${path}.name`)] : []),
     ...(kind === '' ? [required(`${path}.kind`)] : []),
+    ...optionalName(`${path}.apiGroup`, apiGroup, subdomainProblems),
     ...(apiGroup !== '' || isClaim
       ? []
       : [

@@ -31,9 +31,11 @@ type Errors = readonly FieldError[];
 const TYPES = ['ClusterIP', 'ExternalName', 'LoadBalancer', 'NodePort'];
 const PROTOCOLS = ['SCTP', 'TCP', 'UDP'];
 const POLICIES = ['Cluster', 'Local'];
+const DISTRIBUTIONS = ['PreferClose', 'PreferSameZone', 'PreferSameNode'];
 const DAY_SECONDS = 86_400;
 
 export function validateService({ spec = {} }: Readonly<Service>): Errors {
+  const { trafficDistribution } = spec as { readonly trafficDistribution?: string };
   return [
     ...oneOf('spec.type', spec.type, TYPES),
     ...validateByType(spec),
@@ -44,6 +46,7 @@ export function validateService({ spec = {} }: Readonly<Service>): Errors {
     ...validateAddresses(spec),
     ...oneOf('spec.internalTrafficPolicy', spec.internalTrafficPolicy, POLICIES),
     ...oneOf('spec.externalTrafficPolicy', spec.externalTrafficPolicy, POLICIES),
+    ...oneOf('spec.trafficDistribution', trafficDistribution, DISTRIBUTIONS),
     ...oneOf('spec.ipFamilyPolicy', spec.ipFamilyPolicy, [
       'PreferDualStack',
       'RequireDualStack',

@@ -92,7 +92,10 @@ function dropOldTypeFields(
   const isPolicySame = next.externalTrafficPolicy === old.externalTrafficPolicy;
   if (isPolicySame && isExternal(old) && !isExternal(next)) delete next.externalTrafficPolicy;
   if (next.type === old.type) return;
-  if (old.type === 'LoadBalancer') delete next.allocateLoadBalancerNodePorts;
+  if (old.type === 'LoadBalancer') {
+    delete next.allocateLoadBalancerNodePorts;
+    delete next.loadBalancerClass;
+  }
   if (hasNodePorts(old) && !hasNodePorts(next)) {
     for (const port of next.ports ?? []) {
       if (old.ports?.some((was) => was.nodePort === port.nodePort)) delete port.nodePort;

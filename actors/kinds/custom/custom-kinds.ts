@@ -133,6 +133,7 @@ function strategyOf(
     validateStatus: problems,
     hasStatus,
     countsGenerations: true,
+    needsRevision: true,
     keptByStatus: SAID_METADATA,
   };
 }

@@ -48,6 +48,9 @@ function validateType({ type, exempt, limited }: Spec): Errors {
   const path = 'spec.limited';
   if (limited === undefined) return [required(path, 'must not be empty when type is Limited')];
   return [
+    ...(exempt === undefined
+      ? []
+      : [forbidden('spec.exempt', 'must be nil if the type is Limited')]),
     ...natural(`${path}.nominalConcurrencyShares`, limited.nominalConcurrencyShares),
     ...validateResponse(limited.limitResponse, `${path}.limitResponse`),
     ...within(`${path}.lendablePercent`, limited.lendablePercent, 0, 100),

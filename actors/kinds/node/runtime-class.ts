@@ -1,15 +1,13 @@
 // RuntimeClass: names the container runtime that pods may choose.
 
 import type { RuntimeClass } from 'kubernetes-types/node/v1.d.ts';
-import { invalid } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
-import { invalidBecause, requiredName, unchanged, validateLabels } from '../rules/field-rules.ts';
+import { requiredName, unchanged, validateLabels } from '../rules/field-rules.ts';
 import type { KindDefinition } from '../kind-definition.ts';
 import { labelProblems, subdomainProblems } from '../rules/name-rules.ts';
-import { parseQuantity } from '../values/quantity.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
-import { containerResourceProblems } from '../core/resource-names.ts';
 import { validateToleration } from '../pod/pod-spec-validation.ts';
+import { validateAmounts } from '../pod/resource-validation.ts';
 
 export const runtimeClassKind: KindDefinition<'RuntimeClass'> = {
   names: {
@@ -49,14 +47,7 @@ function validateRuntimeClass({
   const { nodeSelector, tolerations = [] } = scheduling ?? {};
   return [
     ...requiredName('handler', handler, labelProblems),
-    ...Object.entries(overhead?.podFixed ?? {}).flatMap(([name, amount]) => {
-      const path = `overhead.podFixed[${name}]`;
-      const isNegative = (parseQuantity(amount)?.nanos ?? 0n) < 0n;
-      return [
-        ...invalidBecause(path, name, containerResourceProblems(name)),
-        ...(isNegative ? [invalid(path, amount, 'must be greater than or equal to 0')] : []),
-      ];
-    }),
+    ...validateAmounts('overhead.podFixed', overhead?.podFixed),
     ...validateLabels('scheduling.nodeSelector', nodeSelector),
     ...tolerations.flatMap((one, i) => validateToleration(one, `scheduling.tolerations[${i}]`)),
   ];

@@ -9,6 +9,7 @@ import { validateDevices, validateMounts, volumesOf } from './mount-validation.t
 import type { Volumes } from './mount-validation.ts';
 import { validateLifecycle, validateProbes } from './probe-validation.ts';
 import { validateResources } from './resource-validation.ts';
+import { validateRestarts } from './restart-validation.ts';
 import { validateContainerSecurity } from './security-validation.ts';
 import { validateEnvFrom, validateVariable } from './variable-validation.ts';
 
@@ -21,6 +22,7 @@ export function validateContainers(spec: Readonly<PodSpec>, path: string): Error
   const volumes = volumesOf(spec.volumes);
   const one = (container: Container, at: string): Errors => [
     ...validateContainer(container, at, volumes),
+    ...validateRestarts(container, at),
     ...validateHostNetwork(spec, container, at),
   ];
   return [
@@ -90,8 +92,8 @@ export function validateContainer(
 
 /** Among init containers, only sidecars (those that always restart) may have probes and lifecycle hooks. */
 function validateInitContainer(container: Readonly<Container>, path: string): Errors {
-  const errors = [...oneOf(`${path}.restartPolicy`, container.restartPolicy, ['Always'])];
-  if (container.restartPolicy === 'Always') return errors;
+  if (container.restartPolicy === 'Always') return [];
+  const errors: FieldError[] = [];
   for (const field of ['lifecycle', 'livenessProbe', 'readinessProbe', 'startupProbe'] as const) {
     if (container[field] === undefined) continue;
     const detail = 'may not be set for init containers without restartPolicy=Always';

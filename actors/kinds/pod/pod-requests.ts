@@ -32,6 +32,19 @@ const NOTHING: Amounts = { cpuMillis: 0, memoryBytes: 0, storageBytes: 0, others
  * precedence.
  */
 export function podRequests({ spec }: Readonly<Pod>): PodAllocation {
+  const whole = withPodLevel(containerRequests(spec), spec);
+  const { cpuMillis, memoryBytes, storageBytes, others } = sum(whole, amountsOf(spec?.overhead));
+  return {
+    cpuMillis,
+    memoryBytes,
+    ...(storageBytes > 0 && { storageBytes }),
+    ...(others !== NONE && { others }),
+    hostPorts: hostPortsOf(spec),
+  };
+}
+
+/** The most that the containers request together at any moment. */
+export function containerRequests(spec: Readonly<PodSpec> | undefined): Amounts {
   let sidecars = NOTHING;
   let starting = NOTHING;
   for (const container of spec?.initContainers ?? []) {
@@ -43,16 +56,7 @@ export function podRequests({ spec }: Readonly<Pod>): PodAllocation {
     );
   }
   const containers = (spec?.containers ?? []).map(({ resources }) => requestsOf(resources));
-  const needed = larger(containers.reduce(sum, sidecars), starting);
-  const whole = withPodLevel(needed, spec);
-  const { cpuMillis, memoryBytes, storageBytes, others } = sum(whole, amountsOf(spec?.overhead));
-  return {
-    cpuMillis,
-    memoryBytes,
-    ...(storageBytes > 0 && { storageBytes }),
-    ...(others !== NONE && { others }),
-    hostPorts: hostPortsOf(spec),
-  };
+  return larger(containers.reduce(sum, sidecars), starting);
 }
 
 /** The pod-level resources in spec.resources, which exist since Kubernetes 1.34 but not yet in the type declarations. */

@@ -32,7 +32,8 @@ import { validateAffinity } from './affinity-validation.ts';
 import { validateContainers } from './container-validation.ts';
 import { validatePodClaims } from './device-claims.ts';
 import { validateDns } from './dns-validation.ts';
-import { validateAmounts } from './resource-validation.ts';
+import { validateAmounts, validatePodResources } from './resource-validation.ts';
+import { RESTART_POLICIES } from './restart-validation.ts';
 import { validatePodSecurity } from './security-validation.ts';
 import { validateVolumes } from './volume-validation.ts';
 
@@ -47,9 +48,10 @@ export function validatePodSpec(spec: Readonly<PodSpec> | undefined, path: strin
     ...validateVolumes(spec.volumes, `${path}.volumes`),
     ...validateContainers(spec, path),
     ...validatePodClaims(spec, path),
-    ...oneOf(`${path}.restartPolicy`, spec.restartPolicy, ['Always', 'Never', 'OnFailure']),
+    ...oneOf(`${path}.restartPolicy`, spec.restartPolicy, RESTART_POLICIES),
     ...validateDns(spec, path),
     ...validatePodSecurity(spec, path),
+    ...validatePodResources(spec, `${path}.resources`),
     ...validateAmounts(`${path}.overhead`, spec.overhead),
     ...oneOf(`${path}.os.name`, spec.os?.name, ['linux', 'windows']),
     ...oneOf(`${path}.preemptionPolicy`, spec.preemptionPolicy, PREEMPTION_POLICIES),

@@ -91,14 +91,14 @@ function validateHandler(handler: Handler, path: string, ways: readonly (keyof H
 }
 
 function validateAction(handler: Handler, way: keyof Handler, path: string): Errors {
-  const { exec, httpGet, tcpSocket, grpc } = handler;
+  const { exec, httpGet, tcpSocket, grpc, sleep } = handler;
   if (way === 'exec') {
     return (exec?.command ?? []).length === 0 ? [required(`${path}.command`)] : [];
   }
   if (way === 'tcpSocket') return portNumberOrName(`${path}.port`, tcpSocket?.port);
   if (way === 'grpc')
     return invalidBecause(`${path}.port`, grpc?.port, portProblems(grpc?.port ?? 0));
-  if (way !== 'httpGet') return [];
+  if (way === 'sleep') return notNegative(`${path}.seconds`, sleep?.seconds);
   return [
     ...(httpGet?.path === '' ? [required(`${path}.path`)] : []),
     ...portNumberOrName(`${path}.port`, httpGet?.port),

@@ -1,11 +1,17 @@
-// Validates the resource requests and limits of a container, and a pod's overhead.
+// Validates the resource requests and limits of a container or a whole pod, and a pod's overhead.
 
-import type { ResourceRequirements } from 'kubernetes-types/core/v1.d.ts';
-import { forbidden, invalid, required } from '../rules/field-errors.ts';
+import type { PodSpec, ResourceRequirements } from 'kubernetes-types/core/v1.d.ts';
+import { forbidden, invalid, notSupported, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { invalidBecause } from '../rules/field-rules.ts';
-import { compareQuantities, parseQuantity } from '../values/quantity.ts';
+import {
+  compareQuantities,
+  parseQuantity,
+  quantityMillis,
+  quantityUnits,
+} from '../values/quantity.ts';
 import { containerResourceProblems, isShareable, isWholeNumber } from '../core/resource-names.ts';
+import { containerRequests, podLevelResources } from './pod-requests.ts';
 
 type Errors = readonly FieldError[];
 type Amounts = Readonly<Record<string, string>>;
@@ -27,6 +33,38 @@ export function validateResources(
       ? [forbidden(path, 'HugePages require cpu or memory')]
       : []),
   ];
+}
+
+const OF_WHOLE_PODS = ['cpu', 'hugepages-', 'memory'];
+
+/** What a pod asks for as a whole. Of other resources, only its containers can ask. */
+export function validatePodResources(spec: Readonly<PodSpec>, path: string): Errors {
+  const resources = podLevelResources(spec);
+  if (resources === undefined) return [];
+  const others = (['limits', 'requests'] as const).flatMap((part) =>
+    Object.keys(resources[part] ?? {})
+      .filter((name) => !OF_WHOLE_PODS.includes(name.replace(/-.*/, '-')))
+      .map((name) => notSupported(`${path}.${part}[${name}]`, name, OF_WHOLE_PODS)),
+  );
+  const hasClaims = (resources.claims ?? []).length > 0;
+  return [
+    ...(hasClaims ? [forbidden(`${path}.claims`, 'only containers can use claims')] : []),
+    ...(others.length > 0 ? others : validateResources(resources, path)),
+    ...validateCovering(resources.requests ?? {}, spec, `${path}.requests`),
+  ];
+}
+
+/** The node sets aside what the pod requests, so its containers cannot count on more. */
+function validateCovering(requests: Amounts, spec: Readonly<PodSpec>, path: string): Errors {
+  const { cpuMillis, memoryBytes } = containerRequests(spec);
+  const isShort = {
+    cpu: quantityMillis(requests['cpu']) < cpuMillis,
+    memory: quantityUnits(requests['memory']) < memoryBytes,
+  };
+  const detail = 'must be at least what the containers request together';
+  return (['cpu', 'memory'] as const)
+    .filter((name) => requests[name] !== undefined && isShort[name])
+    .map((name) => invalid(`${path}[${name}]`, requests[name], detail));
 }
 
 const WHOLE = 1_000_000_000n;

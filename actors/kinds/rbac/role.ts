@@ -22,7 +22,12 @@ export const roleKind: KindDefinition<'Role'> = {
   subresources: [],
   columns: [
     nameColumn(),
-    column('Created At', 'When it was made.', (role) => role.metadata?.creationTimestamp ?? ''),
+    column(
+      'Created At',
+      'When it was made.',
+      (role) => role.metadata?.creationTimestamp ?? '',
+      'date',
+    ),
   ],
   selectableFields: {},
   strategy: {
@@ -50,7 +55,12 @@ export const clusterRoleKind: KindDefinition<'ClusterRole'> = {
   subresources: [],
   columns: [
     nameColumn(),
-    column('Created At', 'When it was made.', (role) => role.metadata?.creationTimestamp ?? ''),
+    column(
+      'Created At',
+      'When it was made.',
+      (role) => role.metadata?.creationTimestamp ?? '',
+      'date',
+    ),
   ],
   selectableFields: {},
   strategy: {

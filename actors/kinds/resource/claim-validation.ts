@@ -30,6 +30,7 @@ export function setClaimDefaults(spec: ResourceClaimSpec | undefined): void {
     for (const wish of [...(exactly === undefined ? [] : [exactly]), ...firstAvailable]) {
       wish.allocationMode ??= 'ExactCount';
       if (wish.allocationMode === 'ExactCount') wish.count ??= 1;
+      for (const toleration of wish.tolerations ?? []) toleration.operator ??= 'Equal';
     }
   }
 }

@@ -73,7 +73,7 @@ export const storageClassKind: KindDefinition<'StorageClass'> = {
   },
 };
 
-const provisionerProblems = (name: string): readonly string[] =>
+export const provisionerProblems = (name: string): readonly string[] =>
   qualifiedNameProblems(name.toLowerCase());
 
 function validateStorageClass(storageClass: Readonly<StorageClass>): readonly FieldError[] {

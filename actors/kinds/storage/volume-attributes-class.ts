@@ -5,8 +5,8 @@ import { requiredName, unchanged } from '../rules/field-rules.ts';
 import type { KindDefinition } from '../kind-definition.ts';
 import { subdomainProblems } from '../rules/name-rules.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
-import { driverNameProblems } from './driver-name.ts';
 import { validateParameters } from './parameters.ts';
+import { provisionerProblems } from './storage-class.ts';
 
 export const volumeAttributesClassKind: KindDefinition<'VolumeAttributesClass'> = {
   names: {
@@ -35,7 +35,7 @@ export const volumeAttributesClassKind: KindDefinition<'VolumeAttributesClass'> 
     nameProblems: subdomainProblems,
     setDefaults: () => undefined,
     validate: ({ driverName, parameters }) => [
-      ...requiredName('driverName', driverName, driverNameProblems),
+      ...requiredName('driverName', driverName, provisionerProblems),
       ...(Object.keys(parameters ?? {}).length === 0
         ? [required('parameters', 'must contain at least one key/value pair')]
         : validateParameters(parameters, 'parameters')),

@@ -9,6 +9,7 @@ import { definitionOf, GEESE, openVersion } from '../kinds/custom/sample-definit
 import type { Fixture } from './gateway-fixture.ts';
 import { createFixture, settle } from './gateway-fixture.ts';
 
+const MERGE = { 'content-type': 'application/merge-patch+json' };
 const DEFINITIONS = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 const flock = (version: string): string =>
   `/apis/birds.example.com/${version}/namespaces/default/geese`;
@@ -144,10 +145,7 @@ describe('a kind with a server that converts', () => {
     const { json, watch } = fixture;
     const watching = await watch(`${flock('v1')}?watch=1`);
     await json('POST', flock('v2'), { metadata: { name: 'martin' }, spec: { pairs: 1 } });
-    await json('PUT', `${flock('v2')}/martin`, {
-      metadata: { name: 'martin' },
-      spec: { pairs: 2 },
-    });
+    await json('PATCH', `${flock('v2')}/martin`, { spec: { pairs: 2 } }, MERGE);
     await json('DELETE', `${flock('v2')}/martin`);
     await settle();
     const seen = watching.events.map(({ type, object }) => [type, specOf(object as JsonObject)]);
@@ -177,8 +175,8 @@ describe('a kind with a server that converts', () => {
     const { continue: token } = first['metadata'] as { continue?: string };
     assert.deepEqual(namesIn(await json('GET', `${four}&limit=1&continue=${token}`)), ['two']);
     const [one, two] = [{ pairs: 1 }, { pairs: 2 }];
-    await json('PUT', `${flock('v2')}/one`, { metadata: { name: 'one' }, spec: two });
-    await json('PUT', `${flock('v2')}/two`, { metadata: { name: 'two' }, spec: one });
+    await json('PATCH', `${flock('v2')}/one`, { spec: two }, MERGE);
+    await json('PATCH', `${flock('v2')}/two`, { spec: one }, MERGE);
     assert.deepEqual(namesIn(await json('DELETE', four)), ['one', 'too']);
     assert.deepEqual(namesIn(await json('GET', flock('v1'))), ['two']);
     await settle();

@@ -310,3 +310,24 @@ describe('a status', () => {
     });
   }
 });
+
+describe('an object that was stored before a rule came', () => {
+  const restarting = (restartPolicy: string): Fields => ({
+    template: podTemplate({ containers: [{ name: 'c', image: 'x', restartPolicy }] }),
+  });
+  const good = stored('StatefulSet', restarting('Never'));
+  const old = changed(good, restarting('never')) as unknown as typeof good;
+  const refused = (fields: Fields): readonly string[] => {
+    const prepared = prepareUpdate('StatefulSet', old, changed(old, fields));
+    return prepared.ok ? [] : prepared.errors.map(({ path }) => path);
+  };
+
+  it('may change elsewhere', () => assert.deepEqual(refused({ replicas: 5 }), []));
+
+  it('may not become wrong in another way', () => {
+    assert.deepEqual(refused({ replicas: -1 }), ['spec.replicas']);
+    assert.deepEqual(refused(restarting('always')), [
+      'spec.template.spec.containers[0].restartPolicy',
+    ]);
+  });
+});

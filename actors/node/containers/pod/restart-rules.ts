@@ -2,14 +2,9 @@
 
 import type { Container } from 'kubernetes-types/core/v1.d.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
+import type { RestartRule } from '../../../kinds/pod/restart-validation.ts';
 import { isAtRest, isSetUp, specOf } from './pod-life.ts';
 import type { ContainerLife, PodLife } from './pod-life.ts';
-
-/** These fields exist since Kubernetes 1.34, but not yet in the type declarations. */
-interface RestartRule {
-  readonly action: string;
-  readonly exitCodes?: { readonly operator: string; readonly values?: readonly number[] };
-}
 
 /** The exit code of a container that was killed. */
 export const KILLED = 137;
