@@ -1,14 +1,19 @@
 // The Kubernetes API of one Skein peer, beside the kube-apiserver of today with one etcd: the same requests in turn.
 //
-//   node dist/tests/bench/api.bench.js [--rounds 5]
+//   node dist/tests/bench/api.bench.js [--rounds 5] [--definitions]
+//
+// --definitions leaves Kubernetes out, and compares a peer that holds many kinds of users with one that holds none.
 
 import { mkdtemp, rm } from 'node:fs/promises';
 import { loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { isInOwnNetwork } from '../conformance/kubernetes/own-network.ts';
+import { KUBERNETES_VERSION } from '../upstream/built-programs.ts';
+import { prepareApiserver } from '../upstream/kube-apiserver.ts';
 import type { ApiServer } from './api/api-server.ts';
 import { startKubernetes, startSkein } from './api/api-server.ts';
+import { bringKinds, customObjects, definitions } from './api/brought-kinds.ts';
 import {
   create,
   fill,
@@ -22,12 +27,15 @@ import {
 } from './api/loads.ts';
 import type { Rate, Watches } from './api/loads.ts';
 import { measureHold } from './api/loop-hold.ts';
-import type { Hold } from './api/loop-hold.ts';
 import { median } from './consensus/contender.ts';
-import { KUBERNETES_VERSION } from './kubernetes/kubernetes-programs.ts';
-import { prepareTodaysApi } from './kubernetes/todays-apiserver.ts';
+import { residentMb } from './mesh/idle.ts';
 
-const { values: options } = parseArgs({ options: { rounds: { type: 'string', default: '5' } } });
+const { values: options } = parseArgs({
+  options: {
+    rounds: { type: 'string', default: '5' },
+    definitions: { type: 'boolean', default: false },
+  },
+});
 const rounds = Number(options.rounds);
 const say = (line: string): void => void process.stderr.write(`${line}\n`);
 
@@ -36,32 +44,52 @@ type Measure = (server: ApiServer, round: string) => Promise<number | Rate>;
 
 const isRate = (figure: number | Rate): figure is Rate => typeof figure === 'object';
 
+/** Two servers, by the words that their figures begin with. */
+type Pair = Readonly<Record<string, ApiServer>>;
+
 /** Of several rounds; how far the first is ahead of the second. */
-function compare(skein: readonly (number | Rate)[], kubernetes: readonly (number | Rate)[]) {
-  const medians = (pick: (rate: Rate) => number): [number, number] => [
-    median(skein.filter(isRate).map(pick)),
-    median(kubernetes.filter(isRate).map(pick)),
-  ];
-  if (skein.some(isRate)) {
-    const [ours, theirs] = medians(({ perSecond }) => perSecond);
-    const [ourCpuMs, theirCpuMs] = medians(({ cpuMs }) => cpuMs);
-    const rates = { skeinPerSecond: ours, kubernetesPerSecond: theirs };
-    return { ...rates, skeinCpuMs: ourCpuMs, kubernetesCpuMs: theirCpuMs, ahead: ours / theirs };
+function compare(names: readonly string[], found: readonly (readonly (number | Rate)[])[]) {
+  const named = (unit: string, both: readonly number[]) =>
+    Object.fromEntries(both.map((figure, at) => [`${names[at]}${unit}`, figure]));
+  if (found[0]!.some(isRate)) {
+    const medians = (of: keyof Rate): number[] =>
+      found.map((all) => median(all.filter(isRate).map((rate) => rate[of])));
+    const rates = medians('perSecond');
+    const ahead = rates[0]! / rates[1]!;
+    return { ...named('PerSecond', rates), ...named('CpuMs', medians('cpuMs')), ahead };
   }
-  const [ours, theirs] = [skein, kubernetes].map((all) =>
-    median(all.filter((one) => typeof one === 'number')),
-  ) as [number, number];
-  return { skeinMs: ours, kubernetesMs: theirs, ahead: theirs / ours };
+  const times = found.map((all) => median(all.filter((one) => typeof one === 'number')));
+  return { ...named('Ms', times), ahead: times[1]! / times[0]! };
 }
 
-async function run(servers: readonly ApiServer[], hold: Hold): Promise<void> {
+/** Prints the figures, and answers with them as they were printed. */
+function report(name: string, figures: Readonly<Record<string, number>>): object {
+  const rounded = Object.entries(figures).map(
+    ([figure, value]) => [figure, Number(value.toFixed(2))] as const,
+  );
+  console.log(`${name}: ${rounded.map(([figure, value]) => `${figure} ${value}`).join(', ')}`);
+  return Object.fromEntries(rounded);
+}
+
+/** Of each server with its store. */
+const memoryOf = (pair: Pair): Record<string, number> =>
+  Object.fromEntries(
+    Object.entries(pair).map(([name, { pids }]) => [
+      `${name}Mb`,
+      pids.reduce((sum, pid) => sum + residentMb(pid), 0),
+    ]),
+  );
+
+/** `more` goes into the last line. */
+async function run(pair: Pair, more: object): Promise<void> {
+  const servers = Object.values(pair);
   const loadBefore = loadavg()[0]!.toFixed(1);
   const watches = new Map<ApiServer, Watches>();
-  for (const server of servers) {
+  for (const [name, server] of Object.entries(pair)) {
     await makeNamespace(server, 'made');
     await fill(server);
     watches.set(server, await openWatches(server));
-    say(`${server.name} is filled and watched`);
+    say(`${name}: filled and watched`);
   }
   const measures: Readonly<Record<string, Measure>> = {
     create,
@@ -71,7 +99,8 @@ async function run(servers: readonly ApiServer[], hold: Hold): Promise<void> {
     listProtobuf,
     watch: (server) => watches.get(server)!.fanOut(),
   };
-  const result: Record<string, unknown> = {};
+  // Later the faster one holds more pods.
+  const result: Record<string, unknown> = { memory: report('memory', memoryOf(pair)) };
   for (const [name, measure] of Object.entries(measures)) {
     const found = new Map<ApiServer, (number | Rate)[]>(servers.map((server) => [server, []]));
     // The first round only warms up.
@@ -81,41 +110,43 @@ async function run(servers: readonly ApiServer[], hold: Hold): Promise<void> {
         if (round > 0) found.get(server)!.push(figure);
       }
     }
-    const [skein, kubernetes] = servers.map((server) => found.get(server)!);
-    const compared = Object.entries(compare(skein!, kubernetes!)).map(
-      ([figure, value]) => [figure, Number(value.toFixed(2))] as const,
-    );
-    console.log(`${name}: ${compared.map(([figure, value]) => `${figure} ${value}`).join(', ')}`);
-    result[name] = Object.fromEntries(compared);
+    result[name] = report(name, compare(Object.keys(pair), [...found.values()]));
   }
   const load = { loadBefore, loadAfter: loadavg()[0]!.toFixed(1) };
-  console.log(
-    JSON.stringify({
-      bench: 'api',
-      kubernetes: KUBERNETES_VERSION,
-      rounds,
-      ...load,
-      ...result,
-      hold,
-    }),
-  );
+  console.log(JSON.stringify({ bench: 'api', rounds, ...load, ...result, ...more }));
   for (const each of watches.values()) each.close();
 }
 
-await prepareTodaysApi();
+/** Starts a server in a directory of its own; both are gone at the end. */
+type Start = (server: (directory: string) => Promise<ApiServer>) => Promise<ApiServer>;
+
+async function besideKubernetes(start: Start): Promise<void> {
+  // Before anybody else is there.
+  const hold = await measureHold();
+  const [usual, most] = [hold.medianMs.toFixed(1), hold.mostMs.toFixed(1)];
+  console.log(
+    `a list of ${listed} pods holds the event loop ${usual} ms (median), ${most} at most`,
+  );
+  const pair = { skein: await start(startSkein), kubernetes: await start(startKubernetes) };
+  await run(pair, { kubernetes: KUBERNETES_VERSION, hold });
+}
+
+async function withAndWithoutKinds(start: Start): Promise<void> {
+  const pair = { with: await start(startSkein), without: await start(startSkein) };
+  await bringKinds(pair.with);
+  await run(pair, { definitions, customObjects });
+}
+
+if (!options.definitions) await prepareApiserver();
 if (isInOwnNetwork()) {
   const directory = await mkdtemp(join(tmpdir(), 'skein-api-bench-'));
   const servers: ApiServer[] = [];
+  const start: Start = async (server) => {
+    servers.push(await server(join(directory, `${servers.length}`)));
+    return servers.at(-1)!;
+  };
   try {
-    // Before anybody else is there.
-    const hold = await measureHold();
-    const [usual, most] = [hold.medianMs.toFixed(1), hold.mostMs.toFixed(1)];
-    console.log(
-      `a list of ${listed} pods holds the event loop ${usual} ms (median), ${most} at most`,
-    );
-    servers.push(await startSkein(directory));
-    servers.push(await startKubernetes(directory));
-    await run(servers, hold);
+    await (options.definitions ? withAndWithoutKinds : besideKubernetes)(start);
   } finally {
     await Promise.all(servers.map((server) => server.stop()));
     await rm(directory, { recursive: true });

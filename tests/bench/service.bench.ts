@@ -19,7 +19,7 @@ import { startMachineZone } from '../e2e/machine-zone.ts';
 import { untilWritten } from '../e2e/small-zone.ts';
 import { serverOf } from './api/api-server.ts';
 import type { Awaited } from './service/answers.ts';
-import { KUBERNETES_VERSION } from './kubernetes/kubernetes-programs.ts';
+import { KUBERNETES_VERSION } from '../upstream/built-programs.ts';
 import { prepareKubeProxy, startKubeProxy } from './service/kube-proxy.ts';
 import type { KubeProxy } from './service/kube-proxy.ts';
 import { createManyServices } from './service/many-services.ts';

@@ -10,7 +10,7 @@ import { startChild } from '../../../cli/flight/child-peer.ts';
 import { readKubeconfig } from '../../../cli/kubeconfig.ts';
 import { PROGRAM } from '../../program.ts';
 import { somePorts } from '../../some-ports.ts';
-import { startTodaysApi } from '../kubernetes/todays-apiserver.ts';
+import { startApiserver } from '../../upstream/kube-apiserver.ts';
 
 const JSON_TYPE = 'application/json';
 
@@ -68,9 +68,7 @@ function client(
 }
 
 export async function startKubernetes(directory: string): Promise<ApiServer> {
-  const { port, token, pids, stop } = await startTodaysApi(join(directory, 'kubernetes'), [
-    'ServiceAccount',
-  ]);
+  const { port, token, pids, stop } = await startApiserver(join(directory, 'kubernetes'));
   const headers = { authorization: `Bearer ${token}` };
   const access = { host: '127.0.0.1', port, headers, rejectUnauthorized: false };
   return client({ name: 'Kubernetes', pids, stop }, access);

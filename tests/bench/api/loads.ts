@@ -67,14 +67,22 @@ export async function makeNamespace(server: ApiServer, name: string): Promise<vo
   await server.ask('POST', '/api/v1/namespaces', { metadata: { name } });
 }
 
+/** As fast as the server takes them. */
+export async function makeMany(
+  count: number,
+  make: (at: number) => Promise<unknown>,
+): Promise<void> {
+  let next = 0;
+  const client = async (): Promise<void> => {
+    while (next < count) await make(next++);
+  };
+  await Promise.all(Array.from({ length: clients }, client));
+}
+
 /** The pods that are listed, got and patched. */
 export async function fill(server: ApiServer): Promise<void> {
   await makeNamespace(server, 'full');
-  let next = 0;
-  const client = async (): Promise<void> => {
-    while (next < listed) await server.ask('POST', pods('full'), pod(podName(next++)));
-  };
-  await Promise.all(Array.from({ length: clients }, client));
+  await makeMany(listed, (at) => server.ask('POST', pods('full'), pod(podName(at))));
 }
 
 export const create = (server: ApiServer, round: string): Promise<Rate> =>

@@ -1,15 +1,9 @@
-// The etcd of today, which Skein is compared with: built once from its Go modules, and kept.
+// The etcd of today, which Skein is compared with, and a client to drive it.
 
-import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
-import { homedir } from 'node:os';
-import { basename, join, resolve } from 'node:path';
-import { promisify } from 'node:util';
-
-const VERSION = '3.7.4';
-const cache = process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache');
-const home = join(cache, 'skein', `etcd-${VERSION}`);
+import { readFileSync } from 'node:fs';
+import { basename, resolve } from 'node:path';
+import { buildEtcd, ETCD_VERSION, etcdProgram } from '../../upstream/built-programs.ts';
 
 export interface EtcdPrograms {
   readonly server: string;
@@ -23,14 +17,10 @@ export async function prepareEtcd(source: string): Promise<EtcdPrograms | string
   const path = resolve('tests/bench', source);
   const hash = createHash('sha256').update(readFileSync(path)).digest('hex').slice(0, 12);
   const name = `${basename(path, '.go')}-${hash}`;
-  const programs = { server: join(home, 'etcd'), client: join(home, name), version: VERSION };
-  if (existsSync(programs.server) && existsSync(programs.client)) return programs;
-  process.stderr.write(`building etcd ${VERSION} and a client, once: this takes minutes\n`);
-  const script = resolve('tests/bench/etcd/build-etcd.sh');
   try {
-    await promisify(execFile)(script, [VERSION, home, name, path]);
-    return programs;
+    await buildEtcd({ name, source: path });
+    return { server: etcdProgram('etcd'), client: etcdProgram(name), version: ETCD_VERSION };
   } catch (error) {
-    return `it cannot be built, which needs Go: ${(error as Error).message}`;
+    return `it cannot be built: ${(error as Error).message}`;
   }
 }

@@ -8,11 +8,11 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Node, Pod } from 'kubernetes-types/core/v1.d.ts';
-import type { Apiserver } from '../../conformance/kubernetes/kube-apiserver.ts';
 import { somePorts } from '../../some-ports.ts';
+import { kubernetesProgram } from '../../upstream/built-programs.ts';
+import { prepareApiserver, startApiserver } from '../../upstream/kube-apiserver.ts';
+import type { Apiserver } from '../../upstream/kube-apiserver.ts';
 import { quantile } from '../consensus/contender.ts';
-import { kubernetesProgram } from '../kubernetes/kubernetes-programs.ts';
-import { prepareTodaysApi, startTodaysApi } from '../kubernetes/todays-apiserver.ts';
 import { nodesOf, runningPods, waitingPod, waitingPods } from './crowded-zone.ts';
 import type { PlacementLoad } from './crowded-zone.ts';
 import type { PlacementAnswer } from './placements.ts';
@@ -23,7 +23,7 @@ const AT_ONCE = 32;
 const LOOK_MS = 20;
 
 /** Builds the programs where they are not there yet. Throws, in words, where that cannot be. */
-export const prepareKubernetes = (): Promise<void> => prepareTodaysApi([PROGRAM]);
+export const prepareKubernetes = (): Promise<void> => prepareApiserver([PROGRAM]);
 
 async function create(
   { ask }: Apiserver,
@@ -102,11 +102,8 @@ export async function placeByKubernetes(
   directory: string,
   load: PlacementLoad,
 ): Promise<Omit<PlacementAnswer, 'cpuMs'>> {
-  const server = await startTodaysApi(directory, [
-    'ServiceAccount',
-    // Nobody would take the taint from a new node.
-    'TaintNodesByCondition',
-  ]);
+  // Nobody would take the taint from a new node.
+  const server = await startApiserver(directory, ['TaintNodesByCondition']);
   const [own] = (await somePorts(1)) as [number];
   let scheduler: ChildProcess | undefined;
   try {

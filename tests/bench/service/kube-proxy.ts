@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { buildKubernetes, kubernetesProgram } from '../kubernetes/kubernetes-programs.ts';
+import { buildKubernetes, kubernetesProgram } from '../../upstream/built-programs.ts';
 import { NETWORK } from './two-machines.ts';
 import type { TwoMachines } from './two-machines.ts';
 

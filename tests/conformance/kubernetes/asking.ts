@@ -9,17 +9,24 @@ export const MERGE = 'application/merge-patch+json';
 export const STRATEGIC = 'application/strategic-merge-patch+json';
 export const JSON_PATCH = 'application/json-patch+json';
 export const APPLY = 'application/apply-patch+yaml';
+export const TABLE = 'application/json;as=Table;v=v1;g=meta.k8s.io';
 
 /** Questions of one scenario, from what its namespace is called. */
 export type Story = (namespace: string) => readonly Question[];
 
+/** Who manages which field is compared in place of the object. */
+export const shown = (question: Question): Question => ({ ...question, managers: true });
+
 export function asking(kind: KindName, namespace: string) {
   const subject = subjectOf(kind);
-  const all = subject.collection(namespace);
-  const good = (name: string, body: JsonObject = {}): JsonObject => ({
-    ...named(subject, subject.bodies[0]!, name, namespace),
-    ...body,
-  });
+  return askingAt(subject.collection(namespace), (name) =>
+    named(subject, subject.bodies[0]!, name, namespace),
+  );
+}
+
+/** For the collection `all`, whose good objects `goodOne` makes. */
+export function askingAt(all: string, goodOne: (name: string) => JsonObject) {
+  const good = (name: string, body: JsonObject = {}): JsonObject => ({ ...goodOne(name), ...body });
   return {
     all,
     good,

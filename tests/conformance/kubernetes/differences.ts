@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { isObject } from '../../../actors/api/request/body.ts';
 import type { Facts } from './facts.ts';
 import type { Question, Scenario } from './question.ts';
+import { isWrite } from './question.ts';
 import { haveOneInCommon } from './refused-places.ts';
 
 export interface Difference {
@@ -37,7 +38,7 @@ export function compareAnswers(
           : [{ at: 'object', kubernetes: theirs.object, skein: ours.object }]
         : [{ at: 'answer', kubernetes: inShort(theirs), skein: inShort(ours) }];
     differences.push(...found.map((place) => ({ scenario: name, question, ...place })));
-    const partWays = theirs.code < 300 !== ours.code < 300 && question.method !== 'GET';
+    const partWays = theirs.code < 300 !== ours.code < 300 && isWrite(question);
     if (partWays) return { differences, compared: i + 1 };
   }
   return { differences, compared: questions.length };

@@ -6,16 +6,17 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { createSeededRandom } from '../../../runtime/index.ts';
+import { prepareApiserver, startApiserver } from '../../upstream/kube-apiserver.ts';
 import { createChance } from './chance.ts';
 import { compareAnswers } from './differences.ts';
 import { generatedScenarios } from './generated-scenarios.ts';
-import { prepareApiserver, startApiserver } from './kube-apiserver.ts';
 import { explanationOf } from './known-differences.ts';
-import { askForSchema } from './known-schema.ts';
-import { atOlderPlaces } from './older-places.ts';
 import { isInOwnNetwork } from './own-network.ts';
+import type { Ask } from './question.ts';
+import { isWrite } from './question.ts';
 import type { Recorded } from './recording.ts';
 import { addToRecording, writeRecording } from './recording.ts';
 import { answersOf } from './scenario-answers.ts';
@@ -33,18 +34,29 @@ const { values } = parseArgs({
 
 const added = values.add.split(',').filter((name) => name !== '');
 
+/** The real server says nowhere when a changed definition is in force. */
+const DEFINITION_MS = 2_000;
+
 await prepareApiserver();
 if (isInOwnNetwork()) await compare(Number(values.seed), Number(values.count));
+
+function patientWithDefinitions(ask: Ask): Ask {
+  return async (question) => {
+    const reply = await ask(question);
+    const isDefinition = question.target.includes('/customresourcedefinitions');
+    if (isDefinition && isWrite(question) && reply.code < 300) await delay(DEFINITION_MS);
+    return reply;
+  };
+}
 
 async function compare(seed: number, count: number): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), 'skein-differential-'));
   const apiserver = await startApiserver(directory);
   try {
-    const kubernetes = atOlderPlaces(apiserver.ask);
+    const kubernetes = patientWithDefinitions(apiserver.ask);
     const skein = await startSkein();
-    const known = await askForSchema(apiserver.ask);
     const chance = createChance(createSeededRandom(seed));
-    const all = [...stories, ...generatedScenarios(chance, known, count, `seed-${seed}`)];
+    const all = [...stories, ...generatedScenarios(chance, count, `seed-${seed}`)];
     const scenarios = added.length === 0 ? all : all.filter(({ name }) => added.includes(name));
     const recorded: Recorded[] = [];
     let [compared, explained, unexplained] = [0, 0, 0];

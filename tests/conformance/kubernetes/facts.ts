@@ -69,12 +69,14 @@ function plain(value: unknown): unknown {
 
 function plainMetadata(metadata: JsonObject): unknown {
   const { continue: more, generateName, name } = metadata;
-  const rest = Object.entries(metadata).filter(([field]) => !own.has(field));
+  const rest = Object.entries(metadata).filter(
+    ([field]) => !own.has(field) && field !== 'continue',
+  );
   const isGenerated =
     typeof generateName === 'string' && typeof name === 'string' && name.startsWith(generateName);
   return plain({
     ...Object.fromEntries(rest),
-    ...(more === undefined ? {} : { continue: 'MORE' }),
+    ...((more ?? '') === '' ? {} : { continue: 'MORE' }),
     ...(isGenerated ? { name: 'GENERATED' } : {}),
   });
 }

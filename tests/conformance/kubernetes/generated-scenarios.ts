@@ -3,7 +3,6 @@
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import { APPLY, MERGE, STRATEGIC } from './asking.ts';
 import type { Chance } from './chance.ts';
-import type { KnownFields } from './known-schema.ts';
 import type { Question, Scenario } from './question.ts';
 import { spoiled } from './spoiling.ts';
 import type { Subject } from './subjects.ts';
@@ -24,14 +23,9 @@ function partOf({ apiVersion: _a, kind: _k, metadata: _m, ...rest }: JsonObject)
 }
 
 /** One object made whole or spoiled, then changed in some way, then looked at. */
-export function generatedScenario(
-  chance: Chance,
-  known: KnownFields,
-  subject: Subject,
-  name: string,
-): Scenario {
+export function generatedScenario(chance: Chance, subject: Subject, name: string): Scenario {
   const good = chance.pick(subject.bodies);
-  const bad = spoiled(chance, known, subject.schema, good);
+  const bad = spoiled(chance, subject.schema, good);
   const path = `${subject.collection(name)}/${nameIn(name)}`;
   const look: Question = { method: 'GET', target: path };
   const whole = named(subject, bad, nameIn(name), name);
@@ -58,12 +52,11 @@ export function generatedScenario(
 /** So many scenarios, kind after kind. */
 export function generatedScenarios(
   chance: Chance,
-  known: KnownFields,
   count: number,
   prefix: string,
 ): readonly Scenario[] {
   return Array.from({ length: count }, (_, at) => {
     const subject = subjectsOfTests[at % subjectsOfTests.length]!;
-    return generatedScenario(chance, known, subject, `${prefix}-${at}`);
+    return generatedScenario(chance, subject, `${prefix}-${at}`);
   });
 }

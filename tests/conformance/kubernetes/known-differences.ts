@@ -1,4 +1,4 @@
-// Where Skein answers otherwise than kube-apiserver 1.20, on purpose or by age. An entry that nothing needs fails the tests.
+// Where Skein answers otherwise than kube-apiserver, and means it. An entry that nothing needs fails the tests.
 
 import type { Difference } from './differences.ts';
 
@@ -18,281 +18,24 @@ export interface KnownDifference {
 
 const NOTHING = /^undefined$/;
 
-/** Later releases say the same as Skein. */
-const byAge: readonly KnownDifference[] = [
+export const knownDifferences: readonly KnownDifference[] = [
   {
-    because: 'pods, jobs, cron jobs, templates and autoscalers have counted generations since',
-    at: /metadata\.generation$/,
-    asked: /\/(pods|jobs|cronjobs|podtemplates|horizontalpodautoscalers)/,
-    kubernetes: NOTHING,
-  },
-  {
-    because: 'namespaces have their name as a label since 1.21',
-    at: /metadata\.labels\.kubernetes\.io\/metadata\.name$/,
-    kubernetes: NOTHING,
-  },
-  {
-    because: 'fields of workloads that came later, with their defaults',
-    at: /spec\.(completionMode|suspend|manualSelector|podReplacementPolicy|persistentVolumeClaimRetentionPolicy|updateStrategy\.rollingUpdate\.(maxUnavailable|maxSurge))$|status\.availableReplicas$/,
-    kubernetes: NOTHING,
-  },
-  {
-    because: 'fields of services, volumes and drivers that came later, with their defaults',
-    at: /spec\.(internalTrafficPolicy|preventPodSchedulingIfMissing|requiresRepublish|seLinuxMount)$|status\.lastPhaseTransitionTime$/,
-    kubernetes: NOTHING,
-  },
-  {
-    because: 'jobs find their pods by labels with a prefix since 1.27',
-    at: /\.(batch\.kubernetes\.io\/(controller-uid|job-name)|matchLabels\.controller-uid)$/,
-    asked: /\/jobs/,
-  },
-  {
-    because:
-      'tables have other columns by now: the status of jobs, the time zone of cron jobs, ages',
-    at: /^(order of )?object\.(columnDefinitions|rows\[\d+\]\.cells)(\[\d+\](\.\w+)?)?$/,
-    asked:
-      /^GET .*\/(certificates\w+|controllerrev\w+|cronjobs|csidrivers|deployments|horizontal\w+|jobs|persistent\w+|pods|podtemplates|priorityclasses|resourcequotas|(cluster)?roles|storageclasses|volumeatt\w+)\b/,
-  },
-  {
-    because: 'a deleted service is shown, as other objects are',
-    at: /^object$/,
-    asked: /^DELETE .*\/services\//,
-    kubernetes: /^\{"kind":"Status"/,
-    skein: /^\{"kind":"Service"/,
-  },
-  {
-    because: 'cron jobs are gone at once: those of v1 need not wait for their jobs',
-    at: /^(answer|object)$/,
-    asked: /^(DELETE|GET) .*\/cronjobs\/web-life/,
-    kubernetes: /"code":200|"finalizers":\["orphan"\]/,
-    skein: /"code":404|"status":"Success"/,
-  },
-  {
-    because: 'autoscalers of v2 leave out what nobody has measured',
-    at: /status\.current(Replicas|Metrics)$/,
-    asked: /\/horizontalpodautoscalers/,
-    kubernetes: /^(0|undefined)$/,
-  },
-  {
-    because: 'selectors of services are applied whole since 1.21',
-    at: /f:selector\.f:app$/,
-    skein: NOTHING,
-  },
-  {
-    because: 'nodes are no longer configured through the API',
-    at: /^(answer|(causes|object)\.spec\.configSource.*)$/,
-    asked: /\/nodes/,
-    kubernetes: /configSource|^\["FieldValue|^\{("configMap":.*)?\}$/,
-  },
-  {
-    because: 'pods can be selected by their network',
-    at: /^answer$/,
-    asked: /fieldSelector=spec\.hostNetwork/,
-  },
-  {
-    because: 'an update of a service may leave its revision and its address to the server',
-    at: /^answer$/,
-    asked: /^(PATCH|PUT) .*\/services\//,
-    kubernetes: /"(metadata\.resourceVersion|spec\.clusterIPs\[0\])":/,
-    skein: /"code":200/,
-  },
-  {
-    because:
-      'a service updated without its revision and its address is refused for what else is wrong',
-    at: /^causes\.(metadata\.resourceVersion|spec\.(clusterIPs|ipFamilies)\[0\]|spec\.ports\[\d+\]\.nodePort)$/,
-    asked: /^(PATCH|PUT) .*\/services\//,
-  },
-  {
-    because: 'a service that is only tried shows the address it could have',
-    at: /^object\.spec\.clusterIPs?$/,
-    asked: /POST .*\/services\?dryRun=All/,
-    kubernetes: NOTHING,
-  },
-  {
-    because: 'a request for a certificate is checked as a whole',
-    at: /^answer$/,
-    asked: /^POST .*\/certificatesigningrequests$/,
-    skein: /Invalid/,
-  },
-  {
-    because: 'what a JSON patch replaces must be there',
-    at: /^answer$/,
-    asked: /json-patches\/deployments\/a/,
-    skein: /"code":422/,
-  },
-  {
-    because: 'a list at resourceVersion 0 has pages, and its objects are in order',
-    at: /^object\.(items(\[\d+\]\.metadata\.name)?|metadata\.(continue|remainingItemCount))$/,
-    asked: /resourceVersion=/,
-  },
-  {
-    because: 'names of variables may have any printable character',
-    at: /^(answer|causes\..*env\[\d+\]\.name)$/,
-    kubernetes: /env\[\d+\]\.name|^\["FieldValueInvalid"\]$/,
-    skein: /^undefined$|"code":20/,
-  },
-  {
-    because: 'tokens for drivers, and claims made from other objects, came later with their rules',
-    at: /^answer$/,
-    kubernetes: /"code":20/,
-    skein: /spec\.(tokenRequests|dataSource)/,
-  },
-  {
-    because:
-      'containers for looking into pods are no longer dropped from templates, so they are refused',
-    at: /^answer$/,
-    kubernetes: /"code":20/,
-    skein: /template\.spec\.ephemeralContainers":\["FieldValueForbidden"\]/,
-  },
-  {
-    because: 'containers for looking into a pod come by a way of their own, and others refuse them',
-    at: /^answer$/,
-    asked: /^(PATCH|PUT) .*\/pods\/[^/]+$/,
-    sent: /"ephemeralContainers":\[\{/,
-    kubernetes: /"code":200/,
-    skein: /\{"spec":\["FieldValueForbidden"\]\}/,
-  },
-  {
-    because: "what cannot be read was the server's fault until later",
+    because: 'what cannot be read is the fault of who sent it, not of the server',
     at: /^answer$/,
     kubernetes: /"code":500/,
     skein: /"code":4/,
   },
   {
     because:
-      'a port that is applied need not say its protocol, and a list of two that are one is one',
-    at: /^answer$/,
-    asked: /^PATCH .*\/services\/.*fieldManager=/,
-    kubernetes: /"code":500/,
+      'a definition has its names with the first answer, and from then on keeps its objects from staying behind',
+    at: /^object\.(status\.(acceptedNames\.\w+|conditions)|(rows\[0\]\.object\.)?metadata\.finalizers)$/,
+    asked: /\/customresourcedefinitions/,
+    kubernetes: /^(undefined|"")$/,
   },
-  {
-    because: 'data of any shape can be patched',
-    at: /^answer$/,
-    asked: /^PATCH .*\/controllerrevisions\//,
-    kubernetes: /"code":500/,
-  },
-  {
-    because: 'autoscalers were stored as v1, in which not all their metrics have room',
-    at: /^object\.spec\.metrics(\[\d+\]\.resource\.target\.value)?$/,
-    asked: /\/horizontalpodautoscalers/,
-  },
-  {
-    because: 'the selector of a disruption budget is patched as a whole since v1',
-    at: /^object\.(spec\.selector\.matchLabels(\.\w+)?|metadata\.generation)$/,
-    asked: /\/poddisruptionbudgets\//,
-  },
-  {
-    because: 'references are applied as a whole since 1.21',
-    at: /^answer$/,
-    asked: /^PATCH .*fieldManager=/,
-    kubernetes: /"code":200/,
-    skein:
-      /"((roleRef\.name|[\w.[\]]*Ref\.fieldPath)":\["FieldValueRequired|roleRef":\["FieldValueInvalid)"\]/,
-  },
-  {
-    because: 'storage drivers may change in all but how their volumes are attached and live',
-    at: /^(answer|causes\.spec\.(fsGroupPolicy|volumeLifecycleModes|tokenRequests.*))$/,
-    asked: /^PATCH .*\/csidrivers\//,
-    kubernetes: /^undefined$|"causes":\{"spec":\["FieldValueInvalid"\]\}/,
-  },
-  {
-    because: 'autoscalers may look at single containers, and name versions as versions are named',
-    at: /^answer$/,
-    asked: /\/horizontalpodautoscalers/,
-    kubernetes: /"code":20/,
-    skein: /\{"spec\.(scaleTargetRef\.apiVersion|metrics\[\d+\]\.containerResource[\w.]*)":/,
-  },
-  {
-    because: 'the service of a stateful set is named as services are',
-    at: /^answer$/,
-    asked: /\/statefulsets/,
-    kubernetes: /"code":20/,
-    skein: /\{"spec\.serviceName":\["FieldValueInvalid"\]\}/,
-  },
-  {
-    because: 'what volumes are made from, and tokens for drivers, were dropped at first',
-    at: /spec\.(tokenRequests|dataSource(Ref)?)$/,
-    kubernetes: NOTHING,
-  },
-  {
-    because: 'what volumes are made from was dropped at first, so that it could not change',
-    at: /^answer$/,
-    asked: /^(PATCH|PUT) .*\/persistentvolumeclaims\//,
-    kubernetes: /"code":200/,
-    skein: /\{"spec":\["FieldValueForbidden"\]\}/,
-  },
-  {
-    because: 'how a container sees /proc is no longer dropped, so it must be a way that there is',
-    at: /^answer$/,
-    kubernetes: /"code":20/,
-    skein: /securityContext\.procMount":\["FieldValueNotSupported"\]/,
-  },
-  {
-    because: 'the port for health checks of a service is looked at together with the rest',
-    at: /^causes\.spec\.healthCheckNodePort$/,
-    asked: /^PUT .*\/services\//,
-    kubernetes: NOTHING,
-  },
-  {
-    because: 'items of a list that has keys must have theirs',
-    at: /^answer$/,
-    asked: /^PATCH /,
-    kubernetes:
-      /\.(name|mountPath|devicePath|containerPort|topologyKey)":\[[^\]]*"FieldValueRequired"|"spec(":\["FieldValueForbidden|\.template":\["FieldValueInvalid)"/,
-    skein: /"code":400/,
-  },
-  {
-    because:
-      'items in the pods of a stateful set, which updates did not look at, must have them too',
-    at: /^answer$/,
-    asked: /^PATCH .*\/statefulsets\/.*fieldManager=/,
-    kubernetes: /"code":200/,
-    skein: /"code":400/,
-  },
-  {
-    because: 'items that are applied come in their order, and no longer after all others',
-    at: /^order of object\.(template\.)?spec\./,
-    asked: /^(GET|PATCH) /,
-  },
-  {
-    because: 'amounts that are applied may be numbers',
-    at: /^answer$/,
-    asked: /^PATCH .*fieldManager=/,
-    sent: /"(default|defaultRequest|hard|limits|max|min|requests)":\{[^}]*":\d|"sizeLimit":\d/,
-    kubernetes: /"code":500/,
-    skein: /"code":200/,
-  },
-  {
-    because: 'a list in a merge patch keeps its nulls',
-    at: /^answer$/,
-    asked: /^PATCH /,
-    sent: /[[,]null[\],]/,
-    kubernetes: /"code":200/,
-    skein: /"code":422/,
-  },
-  {
-    because: 'a stateful set may change how much of its history it keeps',
-    at: /^answer$/,
-    asked: /^(PATCH|PUT) .*\/statefulsets\//,
-    sent: /"revisionHistoryLimit"/,
-    kubernetes: /\{"spec":\["FieldValueForbidden"\]\}/,
-    skein: /"code":200/,
-  },
-  {
-    because: 'drivers may call a node by a longer name',
-    at: /^answer$/,
-    asked: /\/csinodes/,
-    kubernetes: /\{"spec\.drivers\[\d+\]\.nodeID":\["FieldValueInvalid"\]\}/,
-    skein: /"code":20/,
-  },
-];
-
-/** Skein is otherwise, and means it. */
-const onPurpose: readonly KnownDifference[] = [
   {
     because: 'what is wrong with a pod is told before whom it names is looked for',
     at: /^answer$/,
-    asked: /^POST .*\/pods$/,
+    asked: /^POST .*\/pods\b/,
     kubernetes: /"code":403/,
     skein: /"code":422/,
   },
@@ -314,8 +57,8 @@ const onPurpose: readonly KnownDifference[] = [
   },
   {
     because: 'Go prints structures that hold nothing',
-    at: /^object\.(items\[\d+\]\.)?(status(\.\w+)?|spec|spec\.jobTemplate\.(spec\.template\.)?metadata|spec\.volumeClaimTemplates\[\d+\]\.spec\.resources)$/,
-    kubernetes: /^\{\}$|"Port":0|"machineID":""/,
+    at: /^object\.(items\[\d+\]\.)?(status(\.\w+)?|spec(\.metadata|\.devices)?|spec\.spec(\.devices)?|spec\.jobTemplate\.(spec\.template\.)?metadata|spec\.volumeClaimTemplates\[\d+\]\.spec\.resources)$/,
+    kubernetes: /^\{("devices":\{\})?\}$|"Port":0|"machineID":""/,
     skein: NOTHING,
   },
   {
@@ -358,7 +101,7 @@ const onPurpose: readonly KnownDifference[] = [
   {
     because: 'a path says whose object it is: the body need not',
     at: /^answer$/,
-    asked: /^PUT .*\/conflicts\/configmaps\/a/,
+    asked: /^PUT .*\/(conflicts\/configmaps\/a|services\/services\/c)/,
     kubernetes: /"code":400/,
     skein: /"code":200/,
   },
@@ -370,15 +113,8 @@ const onPurpose: readonly KnownDifference[] = [
   {
     because: 'whatever is asked, answers are JSON',
     at: /^(object|reason)$/,
-    asked: /\/nothing\/v1/,
+    asked: /\/nothing\/v1|several-versions\.example\.com\/v1/,
     kubernetes: /404 page not found|^undefined$/,
-  },
-  {
-    because: 'what is wrong with the pods of a stateful set is told before it fails to make them',
-    at: /^answer$/,
-    asked: /\/statefulsets/,
-    kubernetes: /"code":20/,
-    skein: /"spec\.template\.spec\./,
   },
   {
     because:
@@ -389,55 +125,10 @@ const onPurpose: readonly KnownDifference[] = [
     skein: /^("default"|undefined|\[\])$|"code":200/,
   },
   {
-    because: 'a text of bytes is no list, also where nothing can be changed',
-    at: /^answer$/,
-    asked: /^PATCH .*\/certificatesigningrequests\//,
-    sent: /"request":\[/,
-    kubernetes: /"code":200/,
-    skein: /\{"patch":\["FieldValueInvalid"\]\}/,
-  },
-  {
-    because: 'a pod that is replaced must keep its account, and beside the real server it has none',
-    at: /^answer$/,
-    asked: /^PUT .*\/pods\/[^/]+$/,
-    kubernetes: /"code":200/,
-    skein: /\{"spec":\["FieldValueForbidden"\]\}/,
-  },
-  {
-    because:
-      'a pod that has its account keeps it, whatever the older field says, and beside the real server it has none',
-    at: /^answer$/,
-    asked: /^PATCH .*\/pods\/[^/]+$/,
-    sent: /"serviceAccount":/,
-    kubernetes: /\{"spec":\["FieldValueForbidden"\]\}/,
-    skein: /"code":200/,
-  },
-  {
     because: 'a list that must be there is there, though it be empty',
-    at: /^object\.spec\.(limits|drivers)$/,
+    at: /^object\.(items\[\d+\]\.)?(spec\.(limits|drivers|podFailurePolicy\.rules)|status\.currentMetrics)$/,
     kubernetes: NOTHING,
     skein: /^\[\]$/,
-  },
-  {
-    because: 'a daemon set without a selector hears that, and not that its labels are wrong',
-    at: /^causes\.spec\.(selector|template\.metadata\.labels)$/,
-    asked: /\/daemonsets/,
-    kubernetes: /^(undefined|\["FieldValueInvalid"\])$/,
-    skein: /^(undefined|\["FieldValueRequired"\])$/,
-  },
-  {
-    because: 'a volume is one thing, and so no Flex volume beside another',
-    at: /^answer$/,
-    asked: /\/persistentvolumes/,
-    kubernetes: /"code":20/,
-    skein: /\{"spec\.flexVolume":\["FieldValueForbidden"\]\}/,
-  },
-  {
-    because: 'an empty list says no more than none, so the default takes its place',
-    at: /^answer$/,
-    asked: /\/horizontalpodautoscalers/,
-    kubernetes: /\{"spec\.behavior\.scale(Up|Down)\.policies":\["FieldValueRequired"\]\}/,
-    skein: /"code":20/,
   },
   {
     because: 'what the published schema requires must be there, though a zero be meant',
@@ -461,25 +152,185 @@ const onPurpose: readonly KnownDifference[] = [
     skein: /"code":20/,
   },
   {
-    because: 'a selector without labels selects as no selector does: nothing has changed',
+    because: 'a column says which type its cells have',
+    at: /^object\.columnDefinitions\[\d+\]\.type$/,
+    asked: /\/(deployments|horizontalpodautoscalers|controllerrevisions|cronjobs|storageclasses)\b/,
+  },
+  {
+    because: 'only the first column names the object',
+    at: /^object\.columnDefinitions\[1\]\.format$/,
+    asked: /\/volumeattachments/,
+  },
+  {
+    because: 'tables tell more: the age of a template, the class and the room of a capacity',
+    at: /^object\.(columnDefinitions|rows\[\d+\]\.cells)$/,
+    asked: /\/(podtemplates|csistoragecapacities)/,
+  },
+  {
+    because: 'a list at resourceVersion 0 has pages too',
+    at: /^object\.(items|metadata\.(continue|remainingItemCount))$/,
+    asked: /limit=1&resourceVersion=0/,
+  },
+  {
+    because: 'what a JSON patch replaces must be there, as its standard says',
+    at: /^answer$/,
+    asked: /json-patches\/deployments\/a/,
+    kubernetes: /"code":20/,
+    skein: /"code":422/,
+  },
+  {
+    because: 'data of any shape can be patched',
+    at: /^answer$/,
+    asked: /^PATCH .*\/controllerrevisions\//,
+    kubernetes: /"code":500/,
+  },
+  {
+    because: 'no class of attributes is kept from going: no volume needs it to work',
+    at: /^answer$|metadata\.(finalizers|deletion\w+)$/,
+    asked: /\/volumeattributesclasses/,
+    kubernetes: /vac-protection|^("NOW"|0|\{"code":200\})$/,
+  },
+  {
+    because: 'nobody waits for a change of a storage driver, so none is counted',
     at: /metadata\.generation$/,
-    asked: /\/networkpolicies\//,
+    asked: /\/csidrivers/,
+    skein: NOTHING,
   },
   {
-    because: 'no node runs Windows',
-    at: /^answer$/,
-    kubernetes: /\.windowsOptions\./,
+    because: 'an object has the defaults of the version in which it is read',
+    at: /^object\.spec\.colour$/,
+    asked: /several-versions\.example\.com\/v2/,
+    kubernetes: NOTHING,
   },
   {
-    because: 'an empty room for volumes is as good as none',
+    because: 'verbs are in the order of the alphabet, for all kinds alike',
+    at: /^order of object\.resources\[0\]\.verbs$/,
+  },
+  {
+    because: 'a wrong scale is told at the field that was sent',
+    at: /^causes\.(\.spec\.size|spec\.replicas)$/,
+    asked: /\/widgets\/a\/scale/,
+  },
+  {
+    because: 'a field that has no effect here is not judged',
     at: /^answer$/,
-    asked: /^PATCH .*\/csinodes\//,
-    kubernetes: /"CSINodeDriver":/,
-    skein: /"code":200/,
+    kubernetes:
+      /"causes":\{"[^"]*(hostnameOverride|fileKeyRef|binding(Failure)?Conditions|nodeAllocatableUpdatePeriodSeconds)/,
+    skein: /"code":20/,
+  },
+  {
+    because:
+      'what does no harm stays accepted: a class without a balancer, tokens in secrets without tokens',
+    at: /^answer$/,
+    kubernetes: /"spec\.(loadBalancerClass|serviceAccountTokenInSecrets)":/,
+    skein: /"code":20/,
+  },
+  {
+    because:
+      'rules for restarts work without a policy of the container: that of the pod follows them',
+    at: /^answer$/,
+    kubernetes: /\{"[^"]*ontainers\[\d+\]\.restartPolicy":\["FieldValueRequired"\]\}/,
+    skein: /"code":20/,
+  },
+  {
+    because: 'a hook may sleep for longer than its pod has: it ends with the pod',
+    at: /^answer$/,
+    kubernetes: /\.sleep":/,
+    skein: /"code":20/,
+  },
+  {
+    because: 'an autoscaler finds what it scales without being told the group',
+    at: /^answer$/,
+    kubernetes: /\{"spec\.scaleTargetRef\.apiVersion":\["FieldValueInvalid"\]\}/,
+    skein: /"code":20/,
+  },
+  {
+    because: 'what a volume is to be made from is not dropped in silence: it is kept',
+    at: /spec\.dataSource(Ref)?$/,
+    kubernetes: NOTHING,
+  },
+  {
+    because: 'what a volume is to be made from is not dropped in silence: it is judged',
+    at: /^answer$/,
+    asked: /\/persistentvolumeclaims/,
+    sent: /"dataSource"/,
+    skein: /"code":422/,
+  },
+  {
+    because: 'no volume is smaller than nothing',
+    at: /^answer$/,
+    kubernetes: /"code":20/,
+    skein: /\{"maximumVolumeSize":/,
+  },
+  {
+    because: 'a pod with gates has not changed yet, so its condition has no time',
+    at: /^object\.status\.conditions\[0\]\.lastTransitionTime$/,
+    sent: /"schedulingGates"/,
+    skein: NOTHING,
+  },
+  {
+    because:
+      'a pod has the resources that it was given: what it needs as a whole is worked out when it is placed',
+    at: /^object\.spec\.resources\.(requests|limits)(\.\w+)?$/,
+    skein: NOTHING,
+  },
+  {
+    because: 'features that the real server has switched off are kept',
+    at: /lifecycle(\.stopSignal)?$/,
+    sent: /"stopSignal"/,
+    kubernetes: NOTHING,
+  },
+  {
+    because: 'who may not look after devices is forbidden to, as with other rights',
+    at: /^answer$/,
+    sent: /"adminAccess":true/,
+    kubernetes: /adminAccess":\["FieldValueForbidden/,
+    skein: /"code":403/,
+  },
+  {
+    because: 'a cell has the type that its column says',
+    at: /^object\.rows\[\d+\]\.cells\[\d+\]$/,
+    asked: /\/(flowschemas|prioritylevelconfigurations)/,
+    kubernetes: /^\d+$/,
+  },
+  {
+    because: 'an object that does not say how many it wants can be scaled, from none',
+    at: /^answer$/,
+    asked: /^GET .*\/widgets\/b\/scale/,
+    kubernetes: /"code":500/,
+  },
+  {
+    because: 'an object of another kind cannot be read, whoever brought the kind',
+    at: /^answer$/,
+    sent: /"kind":"Gadget"/,
+    kubernetes: /\{"kind":\["FieldValueInvalid/,
+    skein: /"code":400/,
+  },
+  {
+    because: 'accounts and definitions have the columns that they have in Kubernetes 1.34',
+    at: /^object\.(columnDefinitions|rows\[\d+\]\.cells)$/,
+    asked: /\/(serviceaccounts|customresourcedefinitions)\b/,
+  },
+  {
+    because: 'the drivers of a node report no health, so they have no status',
+    at: /^answer$/,
+    asked: /\/csinodes\/[^/]+\/status/,
+    skein: /"code":404/,
+  },
+  {
+    because: 'a container that is over before any resize may say that it would restart for one',
+    at: /^answer$/,
+    kubernetes:
+      /\{"[^"]*initContainers\[\d+\]\.resizePolicy\[\d+\]\.restartPolicy":\["FieldValueInvalid"\]\}/,
+    skein: /"code":20/,
+  },
+  {
+    because: 'ordinals start at zero without saying so',
+    at: /spec\.ordinals\.start$/,
+    kubernetes: /^0$/,
+    skein: NOTHING,
   },
 ];
-
-export const knownDifferences: readonly KnownDifference[] = [...byAge, ...onPurpose];
 
 const says = (pattern: RegExp | undefined, value: unknown): boolean =>
   pattern?.test(JSON.stringify(value) ?? 'undefined') ?? true;

@@ -1,38 +1,38 @@
-// Which fields both servers know: those of Skein's schema that the older release publishes too.
+// Which fields both servers know: those of Skein's schema, but for what the real server drops because it is not switched on.
 
 import { schemaFields } from '../../../actors/kinds/schema/schema.ts';
 import type { SchemaField } from '../../../actors/kinds/schema/schema.ts';
-import type { Ask } from './question.ts';
+
+const SWITCHED_OFF: Readonly<Record<string, readonly string[]>> = {
+  'batch.v1.JobSpec': ['scheduling'],
+  'coordination.v1.LeaseSpec': ['preferredHolder', 'strategy'],
+  'core.v1.ClusterTrustBundleProjection': ['user'],
+  'core.v1.ConfigMapVolumeSource': ['defaultUser'],
+  'core.v1.DownwardAPIVolumeFile': ['user'],
+  'core.v1.DownwardAPIVolumeSource': ['defaultUser'],
+  'core.v1.EmptyDirVolumeSource': ['mode'],
+  'core.v1.GRPCAction': ['mode'],
+  'core.v1.HTTPGetAction': ['protocol'],
+  'core.v1.KeyToPath': ['user'],
+  'core.v1.Lifecycle': ['stopSignal'],
+  'core.v1.NodeSpec': ['podPreemptionPolicy'],
+  'core.v1.PodCertificateProjection': ['user'],
+  'core.v1.PodSpec': ['evictionResponders', 'schedulingGroup'],
+  'core.v1.ProjectedVolumeSource': ['defaultUser'],
+  'core.v1.SecretVolumeSource': ['defaultUser'],
+  'core.v1.ServiceAccountTokenProjection': ['user'],
+  'core.v1.TypedObjectReference': ['namespace'],
+  'core.v1.VolumeMount': ['bindMountOptions'],
+  'resource.v1.Device': ['nodeAllocatableResources'],
+  'resource.v1.DeviceAttribute': ['bools', 'ints', 'strings', 'versions'],
+  'resource.v1.DeviceCounterConsumption': ['compatibilityGroups'],
+  'resource.v1.DeviceSubRequest': ['derivedAttributes'],
+  'resource.v1.ExactDeviceRequest': ['derivedAttributes'],
+  'resource.v1.ResourceSliceSpec': ['partitionTypeAttribute', 'skipNodeOperations'],
+};
 
 /** The fields of a definition, by name; none for scalars. */
-export type KnownFields = (definition: string) => readonly (readonly [string, SchemaField])[];
-
-interface Swagger {
-  readonly definitions: Readonly<Record<string, { readonly properties?: object }>>;
-}
-
-/** `core.v1.PodSpec`, as Skein's schema says, of `io.k8s.api.core.v1.PodSpec`. */
-const shortName = (name: string): string =>
-  name.replace(/^io\.k8s\.(api|apimachinery\.pkg\.apis)\./, '');
-
-/** Kinds that were of another version then. */
-const sinceMoved = (name: string): string =>
-  name
-    .replace(/^batch\.v1\.(CronJob|JobTemplate)/, 'batch.v1beta1.$1')
-    .replace('policy.v1.', 'policy.v1beta1.')
-    .replace('autoscaling.v2.', 'autoscaling.v2beta2.');
-
-export async function askForSchema(ask: Ask): Promise<KnownFields> {
-  const { body } = await ask({ method: 'GET', target: '/openapi/v2' });
-  const { definitions } = body as Swagger;
-  const published = new Map(
-    Object.entries(definitions).map(([name, { properties }]) => [
-      shortName(name),
-      new Set(Object.keys(properties ?? {})),
-    ]),
+export const knownFields = (definition: string): readonly (readonly [string, SchemaField])[] =>
+  [...(schemaFields(definition) ?? [])].filter(
+    ([name]) => SWITCHED_OFF[definition]?.includes(name) !== true,
   );
-  return (definition) => {
-    const known = published.get(sinceMoved(definition));
-    return [...(schemaFields(definition) ?? [])].filter(([name]) => known?.has(name) === true);
-  };
-}

@@ -2,7 +2,7 @@
 
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import type { Story } from './asking.ts';
-import { asking, JSON_PATCH, MERGE, STRATEGIC } from './asking.ts';
+import { asking, JSON_PATCH, MERGE, shown, STRATEGIC } from './asking.ts';
 import type { Question } from './question.ts';
 
 /** A part of the deployment's template of pods. */
@@ -23,8 +23,6 @@ const plainDeployment = (name: string, spec: JsonObject = {}): JsonObject => ({
     ...spec,
   },
 });
-
-const shown = (question: Question): Question => ({ ...question, managers: true });
 
 export const patchStories: Readonly<Record<string, Story>> = {
   'strategic-patches': (namespace) => {

@@ -18,6 +18,9 @@ export interface Question {
   readonly managers?: true;
 }
 
+export const isWrite = ({ method, target }: Question): boolean =>
+  method !== 'GET' && !target.includes('dryRun=All');
+
 /** A story in a namespace of its own, by the same name. */
 export interface Scenario {
   readonly name: string;

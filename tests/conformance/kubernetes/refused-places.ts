@@ -1,8 +1,8 @@
-// Whether two refusals are about the same field: releases and rules name a place differently.
+// Whether two refusals are about the same field: servers name a place differently.
 
 export type Causes = Readonly<Record<string, readonly string[]>>;
 
-/** What the older server calls places that have another name in what was sent. */
+/** What the real server calls places that have another name in what was sent. */
 const renamed: readonly (readonly [RegExp, string])[] = [
   [/^metadata\.taints/, 'spec.taints'],
   [/^CSINodeDriver/, 'spec.drivers'],
@@ -11,6 +11,12 @@ const renamed: readonly (readonly [RegExp, string])[] = [
   [/template\.(labels|annotations)$/, 'template.metadata.$1'],
   [/^overhead\.limits/, 'overhead.podFixed'],
   [/tolerations\.tolerations/, 'tolerations'],
+  // What all versions of a definition have in common is told as of its first form.
+  [/^spec\.validation\./, 'spec.versions.schema.'],
+  [/^spec\.(subresources|additionalPrinterColumns|selectableFields)/, 'spec.versions.$1'],
+  [/^spec\.conversion\.(conversionReviewVersions)/, 'spec.conversion.webhook.$1'],
+  // Rules for restarts are told at the policy that they refine, or by themselves.
+  [/restartPolicyRules.*/, 'restartPolicy'],
   // Of several sources of a volume each names another as one too many.
   [/(volumes\[\d+\])\.\w+/, '$1'],
 ];
@@ -26,7 +32,7 @@ const placeOf = (field: string): string =>
 const isPart = (field: string, of: string): boolean =>
   of === '' || field === of || field.startsWith(`${of}.`);
 
-/** Of several wrong fields releases tell more or fewer, so one in common is enough. */
+/** Of several wrong fields servers tell more or fewer, so one in common is enough. */
 export function haveOneInCommon(theirs: Causes = {}, ours: Causes = {}): boolean {
   const [told, said] = [theirs, ours].map((causes) => Object.keys(causes).map(placeOf));
   return told!.some((one) => said!.some((other) => isPart(one, other) || isPart(other, one)));

@@ -1,12 +1,14 @@
 // Skein's gateway, asked what the real server is asked.
 
 import { bodyOf } from '../../../actors/api/request/api-request.ts';
+import { levelKey, NEWEST_LEVEL } from '../../../consensus/index.ts';
 import { createFixture } from '../../actors/api/gateway-fixture.ts';
 import type { Ask } from './question.ts';
 
-/** A gateway over a store in memory. */
+/** A gateway over a store in memory, of a zone whose peers know all kinds. */
 export async function startSkein(): Promise<Ask> {
-  const { ask } = await createFixture({ roles: true });
+  const { ask, store } = await createFixture({ roles: true });
+  store.apply({ compare: [], success: [{ type: 'put', key: levelKey, value: `${NEWEST_LEVEL}` }] });
   return async ({ method, target, body, type = 'application/json', accept }) => {
     const headers = {
       ...(body === undefined ? {} : { 'content-type': type }),

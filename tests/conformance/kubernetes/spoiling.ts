@@ -4,7 +4,7 @@ import { isObject } from '../../../actors/api/request/body.ts';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import type { SchemaField } from '../../../actors/kinds/schema/schema.ts';
 import type { Chance } from './chance.ts';
-import type { KnownFields } from './known-schema.ts';
+import { knownFields } from './known-schema.ts';
 import { valueFor } from './values.ts';
 
 /** A field that could be there, of an object that is. */
@@ -15,7 +15,7 @@ interface Place {
 }
 
 /** Who an object is and what it says of itself is not spoiled here. */
-const kept = new Set(['apiVersion', 'kind', 'status', 'managedFields', 'selfLink', 'clusterName']);
+const kept = new Set(['apiVersion', 'kind', 'status', 'managedFields', 'selfLink']);
 const keptOfMetadata = new Set([
   'name',
   'namespace',
@@ -28,42 +28,37 @@ const keptOfMetadata = new Set([
   'generation',
 ]);
 
-function placesIn(known: KnownFields, definition: string, object: JsonObject): Place[] {
+function placesIn(definition: string, object: JsonObject): Place[] {
   const isMetadata = definition === 'meta.v1.ObjectMeta';
-  return known(definition)
+  return knownFields(definition)
     .filter(([name]) => !kept.has(name) && !(isMetadata && keptOfMetadata.has(name)))
     .flatMap(([name, field]) => {
       const inner = object[name];
       const items = Array.isArray(inner) ? inner : field.shape === 'map' ? [] : [inner];
-      const deeper = items.filter(isObject).flatMap((one) => placesIn(known, field.type, one));
+      const deeper = items.filter(isObject).flatMap((one) => placesIn(field.type, one));
       return [{ object, name, field }, ...deeper];
     });
 }
 
 /** A copy with one to three fields changed, added, removed or said twice. */
-export function spoiled(
-  chance: Chance,
-  known: KnownFields,
-  definition: string,
-  good: JsonObject,
-): JsonObject {
+export function spoiled(chance: Chance, definition: string, good: JsonObject): JsonObject {
   const copy = structuredClone(good);
   for (let left = chance.pick([1, 1, 1, 2, 3]); left > 0; left--) {
-    const places = placesIn(known, definition, copy);
+    const places = placesIn(definition, copy);
     // What is there says more than what could be.
     const there = places.filter(({ object, name }) => object[name] !== undefined);
-    spoil(chance, known, chance.pick(chance.happens(0.4) && there.length > 0 ? there : places));
+    spoil(chance, chance.pick(chance.happens(0.4) && there.length > 0 ? there : places));
   }
   return copy;
 }
 
-function spoil(chance: Chance, known: KnownFields, { object, name, field }: Place): void {
+function spoil(chance: Chance, { object, name, field }: Place): void {
   const value = object[name];
   if (value !== undefined && chance.happens(0.15)) delete object[name];
   else if (Array.isArray(value) && value.length > 0 && chance.happens(0.4))
-    value.push(chance.happens(0.5) ? structuredClone(value[0]) : addition(chance, known, field));
-  else object[name] = valueFor(chance, known, field);
+    value.push(chance.happens(0.5) ? structuredClone(value[0]) : addition(chance, field));
+  else object[name] = valueFor(chance, field);
 }
 
-const addition = (chance: Chance, known: KnownFields, field: SchemaField): unknown =>
-  valueFor(chance, known, { ...field, shape: 'one' });
+const addition = (chance: Chance, field: SchemaField): unknown =>
+  valueFor(chance, { ...field, shape: 'one' });

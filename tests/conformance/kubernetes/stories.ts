@@ -1,14 +1,16 @@
 // Scenarios that somebody thought of: what clients do with objects, and what they do wrong, apart from the fields of a kind.
 
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
-import { asking, APPLY, JSON_PATCH, MERGE, STRATEGIC } from './asking.ts';
+import { asking, APPLY, JSON_PATCH, MERGE, STRATEGIC, TABLE } from './asking.ts';
 import type { Story } from './asking.ts';
+import { customStories } from './custom-stories.ts';
+import { definitionStories } from './definition-stories.ts';
+import { fieldStories } from './field-stories.ts';
 import { patchStories } from './patch-stories.ts';
 import type { Question, Scenario } from './question.ts';
 import { named, subjectsOfTests } from './subjects.ts';
 import type { Subject } from './subjects.ts';
 
-const TABLE = 'application/json;as=Table;v=v1;g=meta.k8s.io';
 const PARTIAL = 'application/json;as=PartialObjectMetadata;v=v1;g=meta.k8s.io';
 const PARTIAL_LIST = 'application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io';
 
@@ -422,4 +424,7 @@ export const stories: readonly Scenario[] = [
   ...lives,
   ...Object.entries(requests),
   ...Object.entries(patchStories),
+  ...Object.entries(fieldStories),
+  ...Object.entries(definitionStories),
+  ...Object.entries(customStories),
 ].map(([name, story]) => ({ name, questions: story(name) }));

@@ -97,7 +97,9 @@ const plainOthers = [
   ...(['StatefulSet', 'ControllerRevision', 'CronJob', 'PodDisruptionBudget', 'Ingress'] as const),
   ...(['IngressClass', 'NetworkPolicy', 'StorageClass', 'CSIDriver', 'CSINode'] as const),
   ...(['VolumeAttachment', 'PriorityClass', 'Lease', 'RuntimeClass'] as const),
-  'CertificateSigningRequest' as const,
+  ...(['CertificateSigningRequest', 'CSIStorageCapacity', 'VolumeAttributesClass'] as const),
+  ...(['DeviceClass', 'ResourceSlice', 'ResourceClaim', 'ResourceClaimTemplate'] as const),
+  ...(['FlowSchema', 'PriorityLevelConfiguration'] as const),
 ];
 
 /** A kind as a test asks for it. */

@@ -2,7 +2,7 @@
 
 import type { SchemaField } from '../../../actors/kinds/schema/schema.ts';
 import type { Chance } from './chance.ts';
-import type { KnownFields } from './known-schema.ts';
+import { knownFields } from './known-schema.ts';
 
 /** The words that some field somewhere means something by. */
 const words = [
@@ -18,6 +18,7 @@ const words = [
   ['Prefix', 'Exact', 'ImplementationSpecific', 'Ingress', 'Egress', 'Opaque'],
   ['Resource', 'Pods', 'Utilization', 'Value', 'AverageValue', 'Container', 'Pod'],
   ['PreemptLowerPriority', 'True', 'False', 'Unknown', 'Bidirectional', 'ServiceAccount'],
+  ['Restart', 'RestartContainer', 'NotRequired', 'PreferSameZone', 'Unmasked', 'linux', 'Honor'],
 ].flat();
 
 const texts = [
@@ -55,14 +56,9 @@ const oddShare = 0.03;
 const depthLimit = 3;
 
 /** A value for a field, or for one item of it. */
-export function valueFor(
-  chance: Chance,
-  known: KnownFields,
-  { type, shape }: SchemaField,
-  depth = 0,
-): unknown {
-  if (chance.happens(oddShare)) return chance.pick(oddities);
-  const one = (): unknown => scalars[type]?.(chance) ?? objectOf(chance, known, type, depth + 1);
+export function valueFor(chance: Chance, { type, shape }: SchemaField, depth = 0): unknown {
+  if (chance.happens(oddShare)) return structuredClone(chance.pick(oddities));
+  const one = (): unknown => scalars[type]?.(chance) ?? objectOf(chance, type, depth + 1);
   if (shape === 'list') return Array.from({ length: chance.pick([0, 1, 1, 1, 2]) }, one);
   if (shape === 'map') {
     const length = chance.pick([0, 1, 1, 2]);
@@ -72,12 +68,12 @@ export function valueFor(
 }
 
 /** An object that has most of what it must, and some of what it may. */
-function objectOf(chance: Chance, known: KnownFields, definition: string, depth: number): object {
-  const fields = known(definition);
+function objectOf(chance: Chance, definition: string, depth: number): object {
+  const fields = knownFields(definition);
   const share = depth > depthLimit ? 0 : Math.min(0.4, 2 / fields.length);
   return Object.fromEntries(
     fields
       .filter(([, { required }]) => chance.happens(required ? 0.95 : share))
-      .map(([name, field]) => [name, valueFor(chance, known, field, depth)]),
+      .map(([name, field]) => [name, valueFor(chance, field, depth)]),
   );
 }

@@ -1,56 +1,24 @@
-// A real kube-apiserver on etcd, as processes of this machine; 1.20.2 if nobody asks for another. To be run where nothing but loopback
-// is to be reached.
+// A real kube-apiserver on etcd, as processes of this machine. To be run where nothing but loopback is to be reached.
 
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { generateKeyPairSync } from 'node:crypto';
-import { existsSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { Agent, request } from 'node:https';
-import { homedir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { promisify } from 'node:util';
-import { install } from '../../debian-packages.ts';
-import { HANG_MS } from '../../patience.ts';
-import { etcdServer } from '../etcd/debian-etcd.ts';
-import { endProcesses, startMember, untilHealthy, url } from '../etcd/etcd-member.ts';
-import { somePorts } from '../../some-ports.ts';
-import type { Ask, Question, Reply } from './question.ts';
+import { endProcesses, startMember, untilHealthy, url } from '../conformance/etcd/etcd-member.ts';
+import type { Ask, Question, Reply } from '../conformance/kubernetes/question.ts';
+import { HANG_MS } from '../patience.ts';
+import { somePorts } from '../some-ports.ts';
+import { buildEtcd, buildKubernetes, etcdProgram, kubernetesProgram } from './built-programs.ts';
 
-const cache = process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache');
-const home = join(cache, 'skein', 'kube-apiserver-1.20.2');
-const program = join(home, 'kube-apiserver');
+const PROGRAM = 'kube-apiserver';
 
-/** Builds the program where it is not there yet, which takes minutes. Throws, in words, where that cannot be. */
-export async function prepareApiserver(): Promise<void> {
-  const refusal = await install([etcdServer]);
-  if (refusal !== undefined) throw new Error(refusal);
-  if (existsSync(program)) return;
-  process.stderr.write('building kube-apiserver, once: this takes minutes\n');
-  await promisify(execFile)(resolve('tests/conformance/kubernetes/build-apiserver.sh'), [home]);
+/** Builds it and its store where they are not there yet, with other programs of Kubernetes. Throws, in words, where that cannot be. */
+export async function prepareApiserver(others: readonly string[] = []): Promise<void> {
+  await buildEtcd();
+  await buildKubernetes([PROGRAM, ...others]);
 }
-
-/**
- * Later releases have these on, and Skein serves what later releases do.
- */
-const features = [
-  'IPv6DualStack',
-  'TTLAfterFinished',
-  'GenericEphemeralVolume',
-  'CSIStorageCapacity',
-  'MixedProtocolLBService',
-  'ServiceLBNodePortControl',
-];
-
-export interface Release {
-  readonly program: string;
-  /** Default: Debian's. */
-  readonly etcd?: string;
-  readonly features: readonly string[];
-  /** Admission that needs controllers which do not run here. */
-  readonly withoutAdmission: readonly string[];
-}
-
-const OLDEST: Release = { program, features, withoutAdmission: ['ServiceAccount'] };
 
 export interface Apiserver {
   readonly port: number;
@@ -61,14 +29,15 @@ export interface Apiserver {
   readonly stop: () => Promise<void>;
 }
 
-/** Keeps its data and its log under `directory`. */
-export async function startApiserver(directory: string, release = OLDEST): Promise<Apiserver> {
+/** Keeps its data and its log under `directory`. No controller makes accounts here, so pods are admitted without. */
+export async function startApiserver(
+  directory: string,
+  withoutAdmission: readonly string[] = [],
+): Promise<Apiserver> {
   const [clientPort, peerPort, port] = (await somePorts(3)) as [number, number, number];
   const plan = { name: 'kubernetes', clientPort, peerPort };
   mkdirSync(directory, { recursive: true });
-  const etcd = startMember(plan, [plan], directory, {
-    ...(release.etcd !== undefined && { program: release.etcd }),
-  });
+  const etcd = startMember(plan, [plan], directory, { program: etcdProgram('etcd') });
   await untilHealthy([plan]);
 
   const token = 'admin-token';
@@ -90,9 +59,8 @@ export async function startApiserver(directory: string, release = OLDEST): Promi
     'service-account-key-file': key,
     'service-account-signing-key-file': key,
     'service-cluster-ip-range': '10.96.0.0/12',
-    'feature-gates': release.features.map((name) => `${name}=true`).join(','),
     'allow-privileged': true,
-    'disable-admission-plugins': release.withoutAdmission.join(','),
+    'disable-admission-plugins': ['ServiceAccount', ...withoutAdmission].join(','),
     // Nobody waits for its turn: what is compared is the server, not its queue.
     'enable-priority-and-fairness': false,
     'max-requests-inflight': 0,
@@ -101,7 +69,7 @@ export async function startApiserver(directory: string, release = OLDEST): Promi
   const log = join(directory, 'kube-apiserver.log');
   const output = openSync(log, 'w');
   const args = Object.entries(settings).map(([flag, setting]) => `--${flag}=${setting}`);
-  const apiserver = spawn(release.program, args, { stdio: ['ignore', output, output] });
+  const apiserver = spawn(kubernetesProgram(PROGRAM), args, { stdio: ['ignore', output, output] });
   const children = [apiserver, etcd];
   const kill = (): void => children.forEach((child) => child.kill('SIGKILL'));
   process.once('exit', kill);
