@@ -5,6 +5,8 @@ import { readMounts } from '../../../../../actors/node/containers/volumes/disk/m
 
 describe('the table of mounts', () => {
   it('is read once for all who ask together, and anew for whoever asks after the read has begun', async () => {
+    // A read of an earlier test may be under way.
+    await readMounts();
     const together = [readMounts(), readMounts()];
     await new Promise(setImmediate);
     const [one, other, later] = await Promise.all([...together, readMounts()]);
