@@ -72,7 +72,12 @@ export const POD_EFFECTS: EffectTable = {
     nobody: { resizePolicy: RESIZE },
   },
   'core.v1.ContainerPort': { 'node/containers': 'containerPort hostIP hostPort name protocol' },
-  'core.v1.ContainerRestartRule': { 'node/containers': 'action exitCodes' },
+  'core.v1.ContainerRestartRule': {
+    'node/containers': 'exitCodes',
+    nobody: {
+      action: { instead: 'a rule restarts its own container or none', unless: ['Restart'] },
+    },
+  },
   'core.v1.ContainerRestartRuleOnExitCodes': { 'node/containers': 'operator values' },
   'core.v1.ResourceRequirements': {
     'node/containers': 'limits requests',

@@ -79,7 +79,7 @@ export const tooMany = (path: string, found: number, limit: number): FieldError 
   path,
   reason: 'FieldValueTooMany',
   value: found,
-  message: `Too many: ${found}: must have at most ${limit} items`,
+  message: `Too many: ${found}: must have at most ${limit} ${limit === 1 ? 'item' : 'items'}`,
 });
 
 /** Lists the supported values in their given order. */

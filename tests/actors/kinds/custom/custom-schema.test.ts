@@ -135,7 +135,7 @@ describe('judging objects of users kinds', () => {
         { day: '2026-02-30' },
         'spec.day: Invalid value: "2026-02-30": spec.day in body must be of type date: "2026-02-30"',
       ],
-      [{ list: ['a', 'b'] }, 'spec.list: Too many: 2: must have at most 1 items'],
+      [{ list: ['a', 'b'] }, 'spec.list: Too many: 2: must have at most 1 item'],
     ];
     for (const [given, expected] of cases) assert.deepEqual(problems(spec, given), [expected]);
     assert.deepEqual(problems(spec, { name: '𝒳𝒴𝒵'.toLowerCase() }).length, 1);
