@@ -66,8 +66,8 @@ export function placeRules(
       },
       ...allowed.map((source): Kept => ({
         type: 'element',
-        in: 'sources',
-        key: `${key} . ${source}`,
+        in: `${protocol}-sources`,
+        key: `${address} . ${port} . ${source}`,
         ...owned,
       })),
       // With a single one, or the same each time, nothing is better than an answer.
@@ -108,14 +108,15 @@ function choiceByChance(
 function guardOf(
   family: Family,
   chain: string,
-  { sources, isNamed }: Place,
+  { sources, isNamed, protocol: name }: Place,
 ): Extract<Kept, { type: 'chain' }> | undefined {
   if (isNamed === true) {
     const rules = [`fib daddr type local goto ${chain}`];
     return { type: 'chain', name: `here-${chain}`, rules };
   }
   if (sources.length === 0) return undefined;
-  const source = `${family} daddr . meta l4proto . th dport . ${family} saddr`;
-  const rules = [`${source} @sources goto ${chain}`, 'drop'];
+  const protocol = name.toLowerCase();
+  const source = `${family} daddr . ${protocol} dport . ${family} saddr`;
+  const rules = [`${source} @${protocol}-sources goto ${chain}`, 'drop'];
   return { type: 'chain', name: `only-${chain}`, rules };
 }

@@ -2,6 +2,8 @@
 
 import type { Choosing, Family, PacketPart } from '../packets/packet-rules.ts';
 
+const PROTOCOLS = ['tcp', 'udp', 'sctp'];
+
 const typeOf = (family: Family): string => (family === 'ip' ? 'ipv4_addr' : 'ipv6_addr');
 
 /**
@@ -9,13 +11,25 @@ const typeOf = (family: Family): string => (family === 'ip' ? 'ipv4_addr' : 'ipv
  * transactions.
  */
 function backends(family: Family, choosing: Choosing): Readonly<Record<string, string>> {
-  const maps = ['tcp', 'udp', 'sctp'].map((protocol) => {
+  const maps = PROTOCOLS.map((protocol) => {
     const place = `${family} daddr . ${protocol} dport`;
     const slot = choosing === 'numbers' ? 'numgen random mod 65536' : `${protocol} sport`;
     return [`map ${protocol}-backends`, `typeof ${place} . ${slot} : ${place};`];
   });
   return Object.fromEntries(maps) as Record<string, string>;
 }
+
+/**
+ * Who may come to a load balancer's address. A set for each protocol: where one is part of a key with ranges, nft 1.0.6
+ * has the kernel swap its single byte, which newer kernels refuse.
+ */
+const sources = (address: string): Readonly<Record<string, string>> =>
+  Object.fromEntries(
+    PROTOCOLS.map((protocol) => [
+      `set ${protocol}-sources`,
+      `type ${address} . inet_service . ${address}; flags interval;`,
+    ]),
+  );
 
 /** A client that hears no refusal asks again after a second, and the kernel chooses anew then. */
 const withoutRefusal = (family: Family): string =>
@@ -30,8 +44,7 @@ export const servicePart: PacketPart = {
       // For pods and programs of this machine, where others have to come to the right machine.
       'map near-services': `type ${place} : verdict;`,
       ...backends(family, choosing),
-      // Who may come to a load balancer's address.
-      'set sources': `type ${place} . ${address}; flags interval;`,
+      ...sources(address),
       // Pods that reach themselves through a Service.
       'set itself': `type ${address} . ${address};`,
       // Endpoints that are no pods.

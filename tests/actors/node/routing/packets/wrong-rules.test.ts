@@ -17,7 +17,7 @@ const service = (place: number, port: number | string): readonly PacketChange[] 
   const key = `${address} . tcp . ${port}`;
   return [
     { type: 'element', in: 'services', key, value: 'goto one', of },
-    { type: 'element', in: 'sources', key: `${key} . 192.0.2.0/24`, of },
+    { type: 'element', in: 'tcp-sources', key: `${address} . ${port} . 192.0.2.0/24`, of },
   ];
 };
 

@@ -84,7 +84,7 @@ describe('the place of a Service', () => {
     };
     const rules = rulesOf({ endpoints: [pod(1)], outside }).get('192.0.2.9 . tcp . 80');
     assert.deepEqual(elementsOf(rules, 'services'), ['192.0.2.9 . tcp . 80 : goto only-tcp-1']);
-    assert.equal(elementsOf(rules, 'sources').length, 1);
+    assert.equal(elementsOf(rules, 'tcp-sources').length, 1);
   });
 
   it('moves few new clients with affinity when an endpoint goes', () => {
