@@ -54,6 +54,7 @@ export function createSimulatedVolumeHost(): SimulatedVolumeHost {
         return Promise.resolve(ok(at('claims', name)));
       },
       removeClaim: (name) => {
+        used.delete(name);
         claims.delete(name);
         return done();
       },
