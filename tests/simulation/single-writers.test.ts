@@ -38,6 +38,10 @@ async function raise(seed: number, forgetsDeadlines = false): Promise<WriterStag
     });
   });
   const { cluster, create, until } = stage;
+  // Until then the zone would not outlive its founder.
+  const allVote = (): boolean =>
+    cluster.up().every(({ life }) => life.peer.store.status().voters.length === 3);
+  await until('all vote', allVote, 10_000);
   await create(createWriters.path, createWriters.body);
   await until('the writers run', () => live.size === writerCount, 20_000);
   const machineOf = (name: string): Member =>
