@@ -466,6 +466,7 @@ const faults: Readonly<Record<string, Faults | string>> = {
   'actors/node/images/disk-kept-blobs.ts': 'cli/images-load.test.ts',
   'actors/node/images/https-registries.ts': 'actors/node/images/image-adapters.test.ts',
   'actors/node/images/loopback-image-door.ts': 'actors/node/images/image-adapters.test.ts',
+  'actors/node/containers/volumes/node-pod-keys.ts': 'nothing of the outside fails here',
   'actors/node/copies/copy-files.ts': 'actors/node/copies/copy-programs.test.ts',
   'actors/node/copies/drbd-devices.ts': 'actors/node/copies/drbd-devices.test.ts',
   'actors/node/copies/limited-program.ts': 'actors/node/copies/copy-programs.test.ts',
