@@ -1,7 +1,15 @@
 // Suites under systemd as the first process of a namespace: as fast as this machine, whose kernel and control groups they share.
 
 import { spawn } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmdirSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -66,6 +74,10 @@ export async function runInNamespace(
 
 /** A group goes once its last process is gone for good, which takes the kernel a moment after it was killed. */
 async function removeGroup(group: string): Promise<void> {
+  // Systemd may end before it has removed its own.
+  for (const entry of readdirSync(group, { withFileTypes: true })) {
+    if (entry.isDirectory()) await removeGroup(join(group, entry.name));
+  }
   const lateMs = performance.now() + HANG_MS;
   for (;;) {
     try {
