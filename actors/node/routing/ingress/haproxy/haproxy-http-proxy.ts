@@ -58,6 +58,8 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
   const { directory, clock } = options;
   const at = (name: string): string => join(directory, name);
   let known: Running | undefined;
+  /** Of the process that keeps the others, when it answered last. */
+  let lastPid: number | undefined;
 
   const listeners = new Set<() => void>();
   let stopWatching: (() => void) | undefined;
@@ -70,7 +72,7 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
     stopWatching ??= watchEnd(at(MASTER_SOCKET), () => {
       stopWatching = undefined;
       // After each load the process starts itself anew, which ends its connections.
-      if (isAlive(directory, PID_FILE)) clock.setTimer(LOOK_MS, watch);
+      if (isAlive(directory, PID_FILE, lastPid)) clock.setTimer(LOOK_MS, watch);
       else listeners.forEach((ended) => ended());
     });
   };
@@ -103,8 +105,9 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
     const endMs = clock.monotonicMs() + LOAD_LIMIT_MS;
     for (;;) {
       const master = await masterAt(at(MASTER_SOCKET));
+      lastPid = master?.pid ?? lastPid;
       const isOver = clock.monotonicMs() > endMs;
-      if (master !== undefined || isOver || !isAlive(directory, PID_FILE)) return master;
+      if (master !== undefined || isOver || !isAlive(directory, PID_FILE, lastPid)) return master;
       await wait(clock, LOOK_MS);
     }
   };
@@ -210,6 +213,7 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
         ignoreEnd();
         const master = await findMaster();
         known = undefined;
+        lastPid = undefined;
         if (master !== undefined) process.kill(master.pid, 'SIGUSR1');
         await rm(directory, { recursive: true, force: true });
         // It was made for this alone, unless something else of the peer is in it.

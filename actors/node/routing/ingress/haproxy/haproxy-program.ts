@@ -30,12 +30,24 @@ export function ownUser(): ProxyUser | undefined {
   })[0];
 }
 
-/** Whether the process that this file names lives, and works in this directory: numbers are given out again. */
-export function isAlive(directory: string, pidFile: string): boolean {
+/** 0 if the file is empty or not there. */
+function pidIn(path: string): number {
   try {
-    const pid = Number(readFileSync(join(directory, pidFile), 'latin1'));
-    // An empty file has the number 0, by which a process means itself.
-    if (pid === 0) return false;
+    return Number(readFileSync(path, 'latin1'));
+  } catch {
+    return 0;
+  }
+}
+
+/**
+ * Whether the process that this file names lives, and works in this directory: numbers are given out again. With each
+ * load the proxy writes the file anew, and meanwhile `lastPid` counts.
+ */
+export function isAlive(directory: string, pidFile: string, lastPid = 0): boolean {
+  const pid = pidIn(join(directory, pidFile)) || lastPid;
+  // By 0 a process means itself.
+  if (pid === 0) return false;
+  try {
     process.kill(pid, 0);
     const place = `/proc/${pid}/cwd`;
     return !existsSync(place) || readlinkSync(place) === realpathSync(directory);

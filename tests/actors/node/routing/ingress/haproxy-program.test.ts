@@ -51,4 +51,8 @@ describe('the program HAProxy', () => {
     write('pid', ['']);
     assert.equal(isAlive(directory, 'pid'), false);
   });
+
+  it('lives on while it writes that file anew', () => {
+    assert.equal(isAlive(process.cwd(), 'no such file', process.pid), true);
+  });
 });
