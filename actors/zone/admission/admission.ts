@@ -114,7 +114,7 @@ export function createAdmission(options: AdmissionOptions): Admission {
       if (!written.ok) return written;
       if (written.value.succeeded) return grant(request, authority);
     }
-    return failed(new SkeinError('unavailable', 'many peers join at once: ask again'));
+    return failed(new SkeinError('overloaded', 'many peers join at once: ask again'));
   };
 
   const redeemTieHere = async (request: TieRequest): Promise<Result<NewZone>> => {
