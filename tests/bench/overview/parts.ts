@@ -99,7 +99,7 @@ const startRows = (told: Told): readonly Row[] =>
     [
       ['upMs', 'skein up, until ready'],
       ['joinMs', 'skein join, until ready'],
-      ['crowdMs', '30 peers join at once, until all are ready'],
+      ['crowdMs', '10 peers join at once, until all are ready'],
     ] as const
   ).map(([name, what]) => ({
     what,
@@ -149,7 +149,7 @@ export const PARTS: readonly Part[] = [
       ];
     },
   },
-  { name: 'start', words: ['--rounds', '3', '--crowd', '30'], rows: startRows },
+  { name: 'start', words: ['--rounds', '3', '--crowd', '10'], rows: startRows },
   {
     name: 'idle',
     words: ['--peers', '3', '--settle-seconds', '60', '--seconds', '30'],
