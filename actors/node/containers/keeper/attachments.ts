@@ -26,16 +26,14 @@ export interface Attachments {
   readonly end: () => void;
 }
 
-/** `stdin` is null when the container has no input; data for it is then dropped. */
+/** `stdin` is undefined when the container has no input; data for it is then dropped. */
 export function createAttachments(
   pid: number,
-  stdin: Writable | null,
+  stdin: Writable | undefined,
   config: ProcessConfig,
 ): Attachments {
   const attached = new Set<AttachedOutput>();
-  const input = config.stdin === true ? stdin : null;
-  // A process may end before it has read its input, which is not an error.
-  stdin?.on('error', () => {});
+  const input = config.stdin === true ? stdin : undefined;
   return {
     output: (stream, bytes) => {
       for (const { output } of attached) output(stream, bytes);
@@ -46,7 +44,7 @@ export function createAttachments(
     },
     attach: (output, wantsInput) => {
       attached.add(output);
-      const mine = wantsInput ? input : null;
+      const mine = wantsInput ? input : undefined;
       const inputEnd = (): void => {
         if (config.stdinOnce === true) mine?.end();
       };

@@ -1,69 +1,72 @@
-// Ends a pod with a deadline when its keeper is killed: a shell waits for the end of the keeper's pipe.
+// Holds a pod to its deadline when its keeper is killed.
 //
-//   keeper --list of process groups, sent at each change--> shell
-//   keeper killed: the pipe ends --> groups killed at once --> the shell becomes the next keeper, which ends the rest
-//   shell killed: the keeper starts another
+//   keeper --the deadline and the process groups, sent at each change--> its standby shell
+//   keeper killed --> the shell starts the next keeper, and tells it the deadline
+//     the next keeper has a fuse of its own --> it ends the old shell
+//     the deadline comes first              --> the old shell kills the groups
 
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { existsSync, rmSync } from 'node:fs';
+import type { ProcessIdentity } from './keeper-protocol.ts';
+import { FUSE_RECORD } from './pod-files.ts';
+import { identityOf, isAlive } from './process-identity.ts';
+import { readRecordIfWhole, writeRecord } from './record-file.ts';
+import { startStandby } from './standby.ts';
+import type { Standby } from './standby.ts';
+import { kill } from './stray-processes.ts';
 
-/** The pause before a failed shell is replaced, so that there is no rapid loop. */
-const AGAIN_MS = 50;
-
-/** Sent when the keeper ends normally: nothing has to be killed. */
-const OUT = 'out';
-
+/**
+ * /proc/uptime is the clock of deadlines, in seconds with two decimals. Where it is missing, the shell cannot tell
+ * how much time is left, and kills at once.
+ */
 const SCRIPT = `
-while read -r line; do
-  [ "$line" = ${OUT} ] && exit
-  groups=$line
-done
-for group in $groups; do kill -KILL -- "-$group"; done
-exec "$@"`;
+due=\${told%%:*}
+"$@" $due &
+while read -r now _ < /proc/uptime && [ "\${now%.*}\${now#*.}0" -lt "$due" ]; do sleep 0.05; done
+for group in \${told#*:}; do kill -s KILL -- "-$group"; done`;
 
 export interface Fuse {
-  /** From now on, these groups are killed when this process dies. */
-  readonly light: () => void;
+  /** The deadline by `sinceBootMs`; without one there is no fuse. */
+  readonly set: (atMs: number | undefined) => void;
   /** Updates the list of running groups. */
   readonly tell: () => void;
-  readonly putOut: () => void;
 }
 
-/** `groups` returns the pids of the group leaders; `words` is the command that starts the next keeper. */
+/** Whether the last keeper of the pod in the current directory had a deadline when it ended. */
+export const wasFuseLit = (): boolean => existsSync(FUSE_RECORD);
+
+/**
+ * `groups` returns the pids of the group leaders; `words` are the next keeper's, before the deadline. The first `set`
+ * ends the fuse of the last keeper.
+ */
 export function createFuse(groups: () => readonly number[], words: readonly string[]): Fuse {
-  let shell: ChildProcess | undefined;
-  let isOut = false;
-  const say = (line: string): void => void shell?.stdin?.write(`${line}\n`);
-  const tell = (): void => say(groups().join(' '));
-  const light = (): void => {
-    if (shell !== undefined || isOut) return;
-    const next = [process.execPath, process.argv[1]!, ...words];
-    shell = spawn('sh', ['-c', SCRIPT, 'skein-fuse', ...next], {
-      detached: true,
-      stdio: ['pipe', 'ignore', 'ignore'],
-    });
-    shell.unref();
-    const again = (): void => {
-      shell = undefined;
-      setTimeout(light, AGAIN_MS);
-    };
-    shell.once('exit', again);
-    // Without a shell there is no fuse, but the keeper itself still enforces the deadline. If only processes or file
-    // descriptors ran out, a later attempt may succeed.
-    shell.on('error', ({ code }: NodeJS.ErrnoException) => {
-      if (code === 'ENOENT') isOut = true;
-      else again();
-    });
-    // The end of the shell is handled elsewhere. There is no stream if file descriptors ran out.
-    shell.stdin?.on('error', () => {});
-    tell();
-  };
+  let earlier = readRecordIfWhole(FUSE_RECORD) as ProcessIdentity | undefined;
+  let shell: Standby | undefined;
+  let dueMs = 0;
+  const line = (): string => `${Math.floor(dueMs)}:${groups().join(' ')}`;
+  const tell = (): void => shell?.tell(line());
   return {
-    light,
     tell,
-    putOut: () => {
-      isOut = true;
-      say(OUT);
+    set: (atMs) => {
+      if (atMs === undefined) {
+        shell?.dismiss();
+        shell = undefined;
+        rmSync(FUSE_RECORD, { force: true });
+      } else {
+        dueMs = atMs;
+        tell();
+        shell ??= startStandby({ script: SCRIPT, words, started: record }, line());
+      }
+      if (earlier !== undefined && isAlive(earlier)) kill(earlier.pid, 'SIGKILL');
+      earlier = undefined;
     },
   };
+}
+
+/** Without a shell the record names this keeper, for it must still say that the pod has a deadline. */
+function record(pid = process.pid): void {
+  try {
+    writeRecord(FUSE_RECORD, identityOf(pid) ?? identityOf(process.pid));
+  } catch {
+    // The disk is full. The next keeper will not find this fuse, which then ends the pod at its last deadline.
+  }
 }

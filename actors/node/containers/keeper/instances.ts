@@ -3,23 +3,27 @@
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ContainerExit } from '../driver/container-driver.ts';
-import { startContainerProcess } from './container-process.ts';
+import { keepContainerProcess } from './container-process.ts';
 import type { Attachment, AttachedOutput } from './attachments.ts';
-import type { ContainerProcess } from './container-process.ts';
-import type {
-  InstanceStatus,
-  KeeperConfig,
-  ProcessConfig,
-  StartRecord,
-} from './keeper-protocol.ts';
+import type { ContainerProcess, KeptInstance } from './container-process.ts';
+import {
+  leftFirstProcess,
+  startFirstProcess,
+  startRecordIn,
+  UNKNOWN_ENDING,
+} from './first-process.ts';
+import type { FirstProcess } from './first-process.ts';
+import type { InstanceStatus, KeeperConfig, ProcessConfig } from './keeper-protocol.ts';
 import { identityOf, isAlive } from './process-identity.ts';
 import { claimRecord, readRecord, readRecordIfWhole, writeRecord } from './record-file.ts';
-import { kill, killStrays } from './stray-processes.ts';
+import { kill, killStrays, markOf } from './stray-processes.ts';
 
 /** The directory of instances in the pod's directory. */
 export const INSTANCES = 'instances';
 
 export interface Instances {
+  /** Goes on with the containers that a dead keeper has left, or ends them. */
+  readonly inherit: (mayGoOn: boolean) => void;
   /** Starts the instance unless it was started before, by this keeper or an earlier one. */
   readonly start: (instance: string) => void;
   /** `ended` is called once it has exited. */
@@ -56,18 +60,34 @@ export function createInstances(
     waiting.delete(instance);
   };
 
+  const keep = (kept: KeptInstance, first: FirstProcess): void => {
+    const { instance } = kept;
+    const child = keepContainerProcess(config, kept, first, (exit) => ended(instance, exit));
+    running.set(instance, child);
+    changed({ instance, state: 'running', startedAtMs: child.startedAtMs });
+  };
+
   return {
+    inherit: (mayGoOn) => {
+      for (const instance of claimedInstances()) {
+        const directory = directoryOf(instance);
+        if (exitIn(directory) !== undefined) continue;
+        const process = readRecordIfWhole(join(directory, 'config.json')) as
+          | ProcessConfig
+          | undefined;
+        const first = mayGoOn && process !== undefined ? leftFirstProcess(directory) : undefined;
+        if (first === undefined) settleAbandoned(directory, markOf(config.podUid, instance));
+        else keep({ instance, directory, config: process! }, first);
+      }
+    },
     start: (instance) => {
       const directory = directoryOf(instance);
       const process = readRecord(join(directory, 'config.json')) as ProcessConfig | undefined;
       if (process === undefined) throw new Error(`no instance "${instance}" was created`);
       // Only the process that created the claim may start the instance, even if it died before it could report that.
       if (!claimRecord(join(directory, 'claim.json'), identityOf(globalThis.process.pid))) return;
-      const child = startContainerProcess(config, directory, instance, process, (exit) =>
-        ended(instance, exit),
-      );
-      running.set(instance, child);
-      changed({ instance, state: 'running', startedAtMs: child.startedAtMs });
+      const first = startFirstProcess(config, directory, process, markOf(config.podUid, instance));
+      keep({ instance, directory, config: process }, first);
     },
     stop: (instance, graceMs, done) => {
       running.get(instance)?.stop(graceMs);
@@ -102,27 +122,17 @@ export function createInstances(
   };
 }
 
-/**
- * Ends the containers of a keeper that died. Without its pipes their output and exit code are lost, so they are
- * killed, and their exit is stored as unknown.
- */
-export function settleAbandoned(config: KeeperConfig): void {
-  for (const instance of claimedInstances()) {
-    const directory = join(process.cwd(), INSTANCES, instance);
-    if (exitIn(directory) !== undefined) continue;
-    const started = readRecordIfWhole(join(directory, 'started.json')) as StartRecord | undefined;
-    if (started !== undefined && isAlive(started.process)) kill(-started.process.pid, 'SIGKILL');
-    killStrays(`${config.podUid}/${instance}`);
-    const now = Date.now();
-    writeRecord(join(directory, 'exit.json'), {
-      exitCode: 137,
-      signal: 9,
-      reason: 'ContainerStatusUnknown',
-      message: 'its keeper or its machine stopped while it ran, so how it ended is not known',
-      startedAtMs: started?.startedAtMs ?? now,
-      finishedAtMs: now,
-    } satisfies ContainerExit);
-  }
+/** Ends what is left of a container that cannot be taken over, and stores its exit as unknown. */
+function settleAbandoned(directory: string, mark: string): void {
+  const started = startRecordIn(directory);
+  if (started !== undefined && isAlive(started.process)) kill(-started.process.pid, 'SIGKILL');
+  killStrays(mark);
+  const now = Date.now();
+  writeRecord(join(directory, 'exit.json'), {
+    ...UNKNOWN_ENDING,
+    startedAtMs: started?.startedAtMs ?? now,
+    finishedAtMs: now,
+  } satisfies ContainerExit);
 }
 
 const exitIn = (directory: string): ContainerExit | undefined =>

@@ -1,4 +1,5 @@
-// The keeper of one pod, a small program that outlives its peer. Started as `keeper.cjs GENERATION` in the pod's directory.
+// The keeper of one pod, a small program that outlives its peer. Started in the pod's directory as
+// `keeper.cjs GENERATION [DEADLINE]`; the deadline is that of a keeper that died.
 
 import { readdirSync, unlinkSync, writeSync, closeSync } from 'node:fs';
 import { createServer } from 'node:net';
@@ -6,8 +7,8 @@ import type { Socket } from 'node:net';
 import type { Attachment } from './attachments.ts';
 import { outputTo, takeInput } from './attached-connection.ts';
 import { createDeadline } from './deadline.ts';
-import { createFuse } from './fuse.ts';
-import { createInstances, settleAbandoned } from './instances.ts';
+import { createFuse, wasFuseLit } from './fuse.ts';
+import { createInstances } from './instances.ts';
 import { createLineReader, KEEPER_VERSION } from './keeper-protocol.ts';
 import type {
   InstanceStatus,
@@ -35,12 +36,12 @@ process.umask(0o077);
 for (const signal of ['SIGHUP', 'SIGINT'] as const) process.on(signal, () => {});
 
 const generation = Number(process.argv[2]);
+const inheritedMs = process.argv[3] === undefined ? undefined : Number(process.argv[3]);
 const config = readRecord(KEEPER_CONFIG) as KeeperConfig | undefined;
 if (config?.version !== KEEPER_VERSION || !Number.isInteger(generation)) {
   throw new Error(`a keeper of version ${KEEPER_VERSION} cannot read ${KEEPER_CONFIG}`);
 }
 if (!claimPod()) process.exit(0);
-settleAbandoned(config);
 
 const clients = new Set<Socket>();
 const attachments = new Map<Socket, Attachment>();
@@ -52,6 +53,10 @@ const instances = createInstances(config, (status) => {
 const deadline = createDeadline(() => instances.killAll(() => {}, 'DeadlineExceeded'));
 const fuse = createFuse(instances.groups, [String(generation + 1)]);
 let idleTimer: NodeJS.Timeout | undefined;
+
+// Containers that have a deadline do not go on if nobody knows when it is.
+instances.inherit(inheritedMs !== undefined || !wasFuseLit());
+setDeadline(inheritedMs);
 
 for (const name of readdirSync('.')) if (name === KEEPER_SOCKET) unlinkSync(name);
 const server = createServer(serve);
@@ -152,8 +157,8 @@ function answer(socket: Socket, request: KeeperRequest): void {
 }
 
 function setDeadline(atMs: number | undefined): void {
-  if (atMs !== undefined) fuse.light();
   deadline.set(atMs);
+  fuse.set(atMs);
 }
 
 function statuses(request: KeeperRequest): readonly InstanceStatus[] {
@@ -173,8 +178,7 @@ function watchIdleness(): void {
 
 /** Sends the last replies, then ends. */
 function end(): void {
-  deadline.set(undefined);
-  fuse.putOut();
+  setDeadline(undefined);
   clearTimeout(idleTimer);
   server.close(() => process.exit(0));
   // Attached clients may not be reading, so this does not wait for them.

@@ -25,12 +25,16 @@ export function findKeeper(podPath: string): {
 
 /**
  * Starts a keeper detached from this peer, and waits until its socket answers. If another one created the claim first,
- * that one is the keeper, and the new process ends by itself.
+ * that one is the keeper, and the new process ends by itself. `deadlineAtMs` is that of containers it takes over.
  */
-export const launchKeeper = (podPath: string, generation: number): Promise<Result<void>> =>
+export const launchKeeper = (
+  podPath: string,
+  generation: number,
+  deadlineAtMs?: number,
+): Promise<Result<void>> =>
   launchDetached({
     what: 'keeper',
     program: packageProgram(PROGRAM),
-    words: [String(generation)],
+    words: (deadlineAtMs === undefined ? [generation] : [generation, deadlineAtMs]).map(String),
     directory: podPath,
   });

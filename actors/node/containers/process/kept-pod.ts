@@ -6,15 +6,10 @@ import type { Logger, Result } from '../../../../runtime/index.ts';
 import { programOf } from '../driver/container-config.ts';
 import type { ContainerConfig } from '../driver/container-config.ts';
 import type { ContainerStatus, PodSandbox } from '../driver/container-driver.ts';
-import type {
-  InstanceStatus,
-  ProcessConfig,
-  StartRecord,
-  KeeperCommand,
-} from '../keeper/keeper-protocol.ts';
+import type { InstanceStatus, ProcessConfig, KeeperCommand } from '../keeper/keeper-protocol.ts';
 import { sinceBootMs } from '../keeper/deadline.ts';
 import { INSTANCES } from '../keeper/instances.ts';
-import { readRecordIfWhole } from '../keeper/record-file.ts';
+import { startRecordIn } from '../keeper/first-process.ts';
 import { connectKeeper } from './keeper-client.ts';
 import type { KeeperClient } from './keeper-client.ts';
 import { findKeeper, launchKeeper } from './keeper-launcher.ts';
@@ -101,7 +96,8 @@ export function createKeptPod(uid: string, options: KeptPodOptions): KeptPod {
       if (isClosed) break;
       const { living, nextGeneration } = findKeeper(options.path);
       if (living === undefined) {
-        const launched = await launchKeeper(options.path, nextGeneration);
+        const inheritedMs = hasRunning() ? deadlineAtMs : undefined;
+        const launched = await launchKeeper(options.path, nextGeneration, inheritedMs);
         if (!launched.ok) last = launched;
       }
       const connected = await connectKeeper(options.path, { changed: update, lost });
@@ -186,8 +182,7 @@ export function createKeptPod(uid: string, options: KeptPodOptions): KeptPod {
     leaders: () =>
       [...known.entries()].flatMap(([instance, { name, state }]) => {
         if (state !== 'running') return [];
-        const path = `${options.path}/${INSTANCES}/${instance}/started.json`;
-        const started = readRecordIfWhole(path) as StartRecord | undefined;
+        const started = startRecordIn(`${options.path}/${INSTANCES}/${instance}`);
         return started === undefined ? [] : [{ name, pid: started.process.pid }];
       }),
     keep: async () => {

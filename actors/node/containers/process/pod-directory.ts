@@ -1,7 +1,7 @@
 // The files of a pod in the `process` driver: one directory per pod, readable by the peer's user alone.
 //
-//   pods/UID/pod.json  keeper.json  keeper.N.claim  keeper.sock
-//            instances/NAME_ATTEMPT/config.json  claim.json  started.json  exit.json
+//   pods/UID/pod.json  keeper.json  keeper.N.claim  keeper.sock  fuse.json
+//            instances/NAME_ATTEMPT/config.json  claim.json  started.json  exit.json  stdin  stdout  stderr
 //            logs/NAME_ATTEMPT.log ...
 //   work/UID/          the working directory and HOME of its processes, owned by the pod's user
 //   work/UID.mounts/   links to what is mounted in each instance, owned by the peer

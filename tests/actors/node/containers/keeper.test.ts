@@ -4,14 +4,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import {
-  existsSync,
-  readdirSync,
-  readFileSync,
-  readlinkSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
+import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -23,7 +16,7 @@ import {
   launchKeeper,
 } from '../../../../actors/node/containers/process/keeper-launcher.ts';
 import { createLocalPodStreams } from '../../../../actors/node/containers/streams/local-pod-streams.ts';
-import { identityOf, isAlive } from '../../../../actors/node/containers/keeper/process-identity.ts';
+import { isAlive } from '../../../../actors/node/containers/keeper/process-identity.ts';
 import {
   INSTANCE_VARIABLE,
   markedProcesses,
@@ -113,62 +106,6 @@ describe('a keeper', function () {
     assert.equal(readdirSync(path).filter((name) => name.endsWith('.claim')).length, 1);
   });
 
-  it('that is killed is followed by another, which ends what it left and says that it does not know how', async () => {
-    const pod = podConfig();
-    const driver = harness.driver();
-    valueOf(await driver.runPod(pod));
-    const id = valueOf(await driver.createContainer(containerConfig(pod, ['sleep', '1000'])));
-    valueOf(await driver.startContainer(id));
-    const [pid] = markedProcesses(`${pod.uid}/`);
-    const before = keeperOf(pod.uid);
-    process.kill(before, 'SIGKILL');
-    await untilExited(pod.uid);
-    const { exit } = (await statusOf(pod.uid))!;
-    assert.deepEqual([exit?.exitCode, exit?.reason], [137, 'ContainerStatusUnknown']);
-    assert.equal(identityOf(pid!), undefined);
-    assert.notEqual(keeperOf(pod.uid), before);
-  });
-
-  /** The shells that wait for the end of this pod's keeper. */
-  const fusesOf = (uid: string): readonly number[] =>
-    readdirSync('/proc')
-      .filter((name) => /^\d+$/.test(name))
-      .filter((name) => {
-        try {
-          return (
-            readFileSync(`/proc/${name}/cmdline`, 'utf8').includes('skein-fuse') &&
-            readlinkSync(`/proc/${name}/cwd`) === harness.podPath(uid)
-          );
-        } catch {
-          return false;
-        }
-      })
-      .map(Number);
-
-  it('that is killed with its peer dead takes a pod that has a deadline with it, at once', async function () {
-    needsLinux(this);
-    const pod = podConfig();
-    const driver = harness.driver();
-    valueOf(await driver.runPod(pod));
-    valueOf(await driver.setDeadline(pod.uid, 3_600_000));
-    // One of its processes leaves the group, as a daemon does.
-    const script = 'setsid sleep 1000 & sleep 1000';
-    const id = valueOf(await driver.createContainer(containerConfig(pod, ['sh', '-c', script])));
-    valueOf(await driver.startContainer(id));
-    await harness.until(async () => markedProcesses(`${pod.uid}/`).length === 3);
-    await driver.close();
-    // Whoever kills the fuse first gains nothing: its keeper lights another.
-    const [fuse] = fusesOf(pod.uid);
-    process.kill(fuse!, 'SIGKILL');
-    await harness.until(async () => fusesOf(pod.uid).some((pid) => pid !== fuse));
-    process.kill(keeperOf(pod.uid), 'SIGKILL');
-    await harness.until(async () => markedProcesses(`${pod.uid}/`).length === 0);
-    await harness.crashPeer();
-    await untilExited(pod.uid);
-    const { exit } = (await statusOf(pod.uid))!;
-    assert.deepEqual([exit?.exitCode, exit?.reason], [137, 'ContainerStatusUnknown']);
-  });
-
   it('knows a process from a later one with its pid', async () => {
     const pod = podConfig();
     valueOf(await harness.driver().runPod(pod));
@@ -220,6 +157,17 @@ describe('a keeper', function () {
       child.kill('SIGKILL');
       await once(child, 'exit');
     }
+  });
+
+  it('lets a container open its output by name', async function () {
+    needsLinux(this);
+    const pod = podConfig();
+    const driver = harness.driver();
+    valueOf(await driver.runPod(pod));
+    const config = containerConfig(pod, ['sh', '-c', 'echo by name > /dev/stdout']);
+    valueOf(await driver.startContainer(valueOf(await driver.createContainer(config))));
+    await untilExited(pod.uid);
+    assert.equal(await logOf(pod.uid), 'by name\n');
   });
 
   it('shortens a stop that is under way when asked to', async () => {

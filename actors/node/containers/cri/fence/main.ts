@@ -2,13 +2,13 @@
 //
 //   each pod:   deadline set --renewed--> later deadline --passed--> containers killed, also new ones, until it is renewed
 //
-// It is started in the directory of its files, and ends when no pod is left to guard. If it is killed, its fuse starts another.
+// It is started in the directory of its files, and ends when no pod is left to guard. If it is killed, its standby starts another.
 
 import { existsSync, rmSync, watch } from 'node:fs';
 import { sinceBootMs } from '../../keeper/deadline.ts';
-import { createFuse } from '../../keeper/fuse.ts';
 import { identityOf } from '../../keeper/process-identity.ts';
 import { writeRecord } from '../../keeper/record-file.ts';
+import { startStandby } from '../../keeper/standby.ts';
 import { outliveStrayErrors, tellStandardError } from '../../keeper/stray-errors.ts';
 import { CLAIM, fencedPods, readFencedPod, writeFired } from './fence-files.ts';
 import type { FencedPod } from './fence-files.ts';
@@ -27,7 +27,6 @@ process.umask(0o077);
 for (const signal of ['SIGHUP', 'SIGINT'] as const) process.on(signal, () => {});
 
 const directory = process.cwd();
-const fuse = createFuse(() => [], []);
 const fired = new Set<string>();
 let timer: NodeJS.Timeout | undefined;
 let busyAtMs = sinceBootMs();
@@ -91,8 +90,8 @@ function mayEnd(): boolean {
 }
 
 function end(): void {
-  fuse.putOut();
-  // Gives the fuse time to read the message.
+  standby.dismiss();
+  // Gives the standby time to read the message.
   setTimeout(() => process.exit(0), LOOK_MS);
 }
 
@@ -100,7 +99,7 @@ const claim = (): void => writeRecord(CLAIM, identityOf(process.pid));
 
 claim();
 outliveStrayErrors(tellStandardError);
-fuse.light();
+const standby = startStandby({ script: 'exec "$@"', words: [] });
 watch(directory, look).on('error', () => undefined);
 look();
 process.stdout.on('error', () => undefined);

@@ -1,0 +1,151 @@
+// The first process of a container, which leads its session and process group: started by this keeper, or left by one
+// that died.
+
+import type { ChildProcess } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { constants } from 'node:os';
+import { join } from 'node:path';
+import type { ContainerExit } from '../driver/container-driver.ts';
+import { spawnConfined } from './confined-spawn.ts';
+import { closePipes, hasPipes, openPipes, withNewPipes } from './container-pipes.ts';
+import type { ContainerEnds, ContainerPipes } from './container-pipes.ts';
+import type { KeeperConfig, ProcessConfig, StartRecord } from './keeper-protocol.ts';
+import { identityOf, isAlive } from './process-identity.ts';
+import { readRecordIfWhole, writeRecord } from './record-file.ts';
+import { createTerminal } from './script-terminal.ts';
+import { INSTANCE_VARIABLE } from './stray-processes.ts';
+
+/** Only its parent is told when a process ends, so other keepers look this often. Without /proc, a look runs `ps`. */
+const LOOK_MS = process.platform === 'linux' ? 100 : 1_000;
+
+/** The exit code that Kubernetes shows when a program could not be started. */
+const START_ERROR_CODE = 128;
+
+export type Ending = Pick<ContainerExit, 'exitCode' | 'signal' | 'reason' | 'message'>;
+
+export const UNKNOWN_ENDING: Ending = {
+  exitCode: 137,
+  signal: 9,
+  reason: 'ContainerStatusUnknown',
+  message: 'its keeper or its machine stopped while it ran, so how it ended is not known',
+};
+
+export interface FirstProcess {
+  readonly startedAtMs: number;
+  /** Undefined when it could not be started. */
+  readonly running: { readonly pid: number; readonly pipes: ContainerPipes } | undefined;
+  readonly ended: Promise<Ending>;
+}
+
+export function startFirstProcess(
+  keeper: KeeperConfig,
+  directory: string,
+  config: ProcessConfig,
+  mark: string,
+): FirstProcess {
+  const startedAtMs = Date.now();
+  const start = (stdio: ContainerEnds): FirstProcess => {
+    const pipes = openPipes(directory);
+    const notStarted = (why: Promise<NodeJS.ErrnoException>): FirstProcess => {
+      closePipes(pipes);
+      const ended = why.then((error) => startError(whyNotStarted(config, error)));
+      return { startedAtMs, running: undefined, ended };
+    };
+    const child = spawnGroup(keeper, config, mark, stdio);
+    if (child instanceof Error) return notStarted(Promise.resolve(child));
+    const failure = new Promise<Error>((resolve) => child.on('error', resolve));
+    if (child.pid === undefined) return notStarted(failure);
+    recordStart(directory, child.pid, startedAtMs);
+    const ended = new Promise<Ending>((resolve) =>
+      child.on('exit', (code, signal) => resolve(endingOf(code, signal))),
+    );
+    return { startedAtMs, running: { pid: child.pid, pipes }, ended };
+  };
+  try {
+    return withNewPipes(directory, config, config.rights?.user ?? keeper.user, start);
+  } catch (error) {
+    const why = `no pipes for its output can be made in ${directory}: ${(error as Error).message}`;
+    return { startedAtMs, running: undefined, ended: Promise.resolve(startError(why)) };
+  }
+}
+
+export const startRecordIn = (directory: string): StartRecord | undefined =>
+  readRecordIfWhole(join(directory, 'started.json')) as StartRecord | undefined;
+
+/** Undefined when the process has ended, or its output cannot be reached. */
+export function leftFirstProcess(directory: string): FirstProcess | undefined {
+  const started = startRecordIn(directory);
+  if (started === undefined || !isAlive(started.process) || !hasPipes(directory)) return undefined;
+  const ended = new Promise<Ending>((resolve) => {
+    const look = (): void => {
+      if (isAlive(started.process)) setTimeout(look, LOOK_MS);
+      else resolve(UNKNOWN_ENDING);
+    };
+    look();
+  });
+  const running = { pid: started.process.pid, pipes: openPipes(directory) };
+  return { startedAtMs: started.startedAtMs, running, ended };
+}
+
+function spawnGroup(
+  keeper: KeeperConfig,
+  config: ProcessConfig,
+  mark: string,
+  stdio: ContainerEnds,
+): ChildProcess | Error {
+  const isTerminal = config.tty === true;
+  try {
+    return spawnConfined(isTerminal ? createTerminal(config.command) : config.command, config, {
+      cwd: config.workingDirectory,
+      env: {
+        ...(isTerminal ? { TERM: 'xterm' } : {}),
+        ...config.environment,
+        [INSTANCE_VARIABLE]: mark,
+      },
+      // The process gets a session of its own, so that signals can be sent to its group by its pid.
+      detached: true,
+      stdio,
+      ...keeper.user,
+    });
+  } catch (error) {
+    return error as Error;
+  }
+}
+
+function recordStart(directory: string, pid: number, startedAtMs: number): void {
+  const identity = identityOf(pid);
+  // It may have ended already; then its exit status counts.
+  if (identity === undefined) return;
+  try {
+    writeRecord(join(directory, 'started.json'), {
+      process: identity,
+      startedAtMs,
+    } satisfies StartRecord);
+  } catch {
+    // The disk is full. The container runs anyway, and is found by the mark in its environment.
+  }
+}
+
+function whyNotStarted(config: ProcessConfig, error: NodeJS.ErrnoException): string {
+  const [program] = config.command;
+  if (!existsSync(config.workingDirectory)) {
+    return `working directory "${config.workingDirectory}" does not exist on this machine`;
+  }
+  if (error.code === 'ENOENT') {
+    return `exec: "${program}": no such program on this machine (PATH is ${config.environment['PATH']})`;
+  }
+  if (error.code === 'EACCES') {
+    return `exec: "${program}": permission denied: the pod's user must be able to reach and run it`;
+  }
+  return `exec: "${program}": ${error.message}`;
+}
+
+function startError(message: string): Ending {
+  return { exitCode: START_ERROR_CODE, signal: 0, reason: 'StartError', message };
+}
+
+function endingOf(code: number | null, name: NodeJS.Signals | null): Ending {
+  const signal = name === null ? 0 : constants.signals[name];
+  const exitCode = code ?? 128 + signal;
+  return { exitCode, signal, reason: exitCode === 0 ? 'Completed' : 'Error', message: '' };
+}

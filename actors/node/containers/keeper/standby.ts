@@ -1,0 +1,73 @@
+// A shell that waits for the end of this process's pipe, and so acts when this process is killed. If the shell is
+// killed, another is started.
+
+import { spawn } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
+
+/** The pause before a failed shell is replaced, so that there is no rapid loop. */
+const AGAIN_MS = 50;
+
+/** Sent when the shell is not needed any more. */
+const OUT = 'out';
+
+const WAIT = `
+while read -r line; do
+  [ "$line" = ${OUT} ] && exit
+  told=$line
+done`;
+
+export interface StandbyPlan {
+  /** What the shell does then. `$told` is the last line that it was told, and `"$@"` starts this program again. */
+  readonly script: string;
+  /** The arguments of that start. */
+  readonly words: readonly string[];
+  /** Called for each new shell; without a pid if it could not be started. */
+  readonly started?: (pid: number | undefined) => void;
+}
+
+export interface Standby {
+  readonly tell: (line: string) => void;
+  readonly dismiss: () => void;
+}
+
+export function startStandby({ script, words, started }: StandbyPlan, firstLine = ''): Standby {
+  let shell: ChildProcess | undefined;
+  let told = firstLine;
+  let isOver = false;
+  const say = (line: string): void => void shell?.stdin?.write(`${line}\n`);
+  const start = (): void => {
+    if (shell !== undefined || isOver) return;
+    const next = [process.execPath, process.argv[1]!, ...words];
+    shell = spawn('sh', ['-c', `${WAIT}\n${script}`, 'skein-fuse', ...next], {
+      detached: true,
+      stdio: ['pipe', 'ignore', 'ignore'],
+    });
+    shell.unref();
+    const again = (): void => {
+      shell = undefined;
+      setTimeout(start, AGAIN_MS);
+    };
+    shell.once('exit', again);
+    // A machine without a shell has no standby. If only processes or file descriptors ran out, a later attempt may
+    // succeed.
+    shell.on('error', ({ code }: NodeJS.ErrnoException) => {
+      if (code === 'ENOENT') isOver = true;
+      else again();
+    });
+    // The end of the shell is handled above. There is no stream if file descriptors ran out.
+    shell.stdin?.on('error', () => {});
+    say(told);
+    started?.(shell.pid);
+  };
+  start();
+  return {
+    tell: (line) => {
+      told = line;
+      say(line);
+    },
+    dismiss: () => {
+      isOver = true;
+      say(OUT);
+    },
+  };
+}
