@@ -42,6 +42,7 @@ export function createUsageMeter(): (pods: readonly KeptPod[]) => Promise<Contai
 export async function findWildcardListeners(
   pods: readonly KeptPod[],
 ): Promise<readonly WildcardListener[]> {
+  if (pods.length === 0) return [];
   const sockets = new Map(wildcardSockets('self').map(({ inode, port }) => [inode, port]));
   if (sockets.size === 0) return [];
   const owners = ownersByLeader(pods);
