@@ -17,6 +17,9 @@ import { spareName } from './spare-segment.ts';
 /** The size of a segment file, unless the options say otherwise. */
 export const defaultSegmentBytes = 64 << 20;
 
+/** A new peer waits until its first segment is filled with zeros. The later ones are made ahead of need. */
+const FIRST_SEGMENT_BYTES = 8 << 20;
+
 export interface LogOptions {
   readonly directory: string;
   /** The id for a new log: random and never used before. An existing log keeps its own. */
@@ -97,10 +100,11 @@ async function createLog(
     throw corruptLog(`${directory}/${segmentName(1)}`, 0, 'there is a snapshot but no segment');
   }
   const hardState: HardState = { term: 0, vote: 0, commit: 0 };
-  const header = { replicaId, sequence: 1, bytes: segmentBytes };
+  const bytes = Math.min(segmentBytes, FIRST_SEGMENT_BYTES);
+  const header = { replicaId, sequence: 1, bytes };
   const base = { baseIndex: 0, baseTerm: 0, isRestart: false };
   const before = { lastCrc: 0, lastWrite: 0, hardState };
-  await disk.preallocate(`${directory}/${spareName}`, segmentBytes);
+  await disk.preallocate(`${directory}/${spareName}`, bytes);
   const first = await createSegment(disk, directory, { ...header, ...base }, before);
   const { info, ...end } = first;
   const writer = { replicaId, segments: [info], ...end, lastIndex: 0, lastTerm: 0, hardState };
