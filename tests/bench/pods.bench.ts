@@ -1,6 +1,8 @@
-// Real pods on real engines: how fast thirty run beside a bare client, how fast those of a dead machine run elsewhere, what 110 cost a peer.
+// Real pods on real engines: how fast thirty run beside a bare client, where the time of a single one goes, how
+// fast those of a dead machine run elsewhere, what 110 cost a peer.
 //
-//   node dist/tests/bench/pods.bench.js [--only start|loss|crowd] [--rounds 5] [--kills 20] [--settle-seconds 60]
+//   node dist/tests/bench/pods.bench.js [--only start|timeline|loss|crowd] [--rounds 5] [--applies 100] [--kills 20]
+//     [--settle-seconds 60]
 
 import { loadavg } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -12,11 +14,13 @@ import { median, quantile } from './consensus/contender.ts';
 import { idleCost } from './mesh/idle.ts';
 import { timeBarePods } from './pods/bare-client.ts';
 import { removePods, timePods, untilClean, untilRunning } from './pods/measured-zone.ts';
+import { measureTimeline } from './pods/timeline.ts';
 
 const { values: options } = parseArgs({
   options: {
     only: { type: 'string' },
     rounds: { type: 'string', default: '5' },
+    applies: { type: 'string', default: '100' },
     kills: { type: 'string', default: '20' },
     'settle-seconds': { type: 'string', default: '60' },
   },
@@ -107,6 +111,11 @@ async function measureCrowd(zone: MachineZone): Promise<unknown> {
 
 const parts = [
   { name: 'start', machines: MACHINES, measure: measureStart },
+  {
+    name: 'timeline',
+    machines: MACHINES,
+    measure: (zone: MachineZone) => measureTimeline(zone, Number(options.applies)),
+  },
   { name: 'loss', machines: MACHINES, measure: measureLoss },
   { name: 'crowd', machines: 1, measure: measureCrowd },
 ];

@@ -5,13 +5,13 @@ import { nodeOf, untilPods } from '../../e2e/cluster.ts';
 import type { MachineZone } from '../../e2e/machine-zone.ts';
 
 const LIMIT_MS = 300_000;
-const DEPLOYMENTS = '/apis/apps/v1/namespaces/default/deployments';
+export const DEPLOYMENTS = '/apis/apps/v1/namespaces/default/deployments';
 /** Holds, and ends at once when it is asked to. */
 const IMAGE = 'pause:1';
 
 const imageOf = (zone: MachineZone): string => zone.machineOf('peer-1').image(IMAGE);
 
-const isRunning = (pod: ApiObject): boolean => pod.status?.['phase'] === 'Running';
+export const isRunning = (pod: ApiObject): boolean => pod.status?.['phase'] === 'Running';
 
 /** Milliseconds from here until so many run, as `peer` knows it, on any node but `lost`. */
 export async function untilRunning(
@@ -28,11 +28,10 @@ export async function untilRunning(
   return performance.now() - beganMs;
 }
 
-/** Applies a Deployment of so many, and answers milliseconds until all run. */
-export async function timePods(zone: MachineZone, replicas: number): Promise<number> {
+export function deploymentOf(zone: MachineZone, replicas: number): object {
   const labels = { app: 'measured' };
   const container = { name: 'main', image: imageOf(zone) };
-  const body = {
+  return {
     apiVersion: 'apps/v1',
     kind: 'Deployment',
     metadata: { name: 'measured' },
@@ -45,6 +44,11 @@ export async function timePods(zone: MachineZone, replicas: number): Promise<num
       },
     },
   };
+}
+
+/** Applies a Deployment of so many, and answers milliseconds until all run. */
+export async function timePods(zone: MachineZone, replicas: number): Promise<number> {
+  const body = deploymentOf(zone, replicas);
   const beganMs = performance.now();
   await zone.at('peer-1').json({ method: 'POST', path: DEPLOYMENTS, body });
   await untilRunning(zone, 'peer-1', replicas);
