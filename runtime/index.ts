@@ -25,6 +25,8 @@ export type { SimulatedPeer } from './simulated-peer.ts';
 export { createSimulation } from './simulation.ts';
 export type { Simulation } from './simulation.ts';
 export { createSingleFlight } from './single-flight.ts';
+export { createTurns } from './take-turns.ts';
+export type { TakeTurns } from './take-turns.ts';
 export { createStreamLogger } from './stream-logger.ts';
 export type { StreamLoggerOptions } from './stream-logger.ts';
 export { createSystemClock } from './system-clock.ts';

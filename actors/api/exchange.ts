@@ -1,5 +1,6 @@
 // The type of one request for objects of a kind, with all that the stages of its handling share.
 
+import type { TakeTurns } from '../../runtime/index.ts';
 import { apiVersionOf } from '../kinds/kind-table.ts';
 import type { KubernetesObject } from '../kinds/kinds.ts';
 import type { ServedKind } from '../kinds/served-kinds.ts';
@@ -14,7 +15,6 @@ import type { Presentation } from './reads/shapes.ts';
 import { includeObject, presentObject } from './reads/shapes.ts';
 import { warningHeader } from './reads/revisions.ts';
 import type { Named } from './status.ts';
-import type { TakeTurns } from './writes/turns.ts';
 
 /** A kind in the version that was requested. */
 export type AnyDefinition = ServedKind;

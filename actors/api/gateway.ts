@@ -3,7 +3,7 @@
 //   request --> who? --> which route? --> may they? --> discovery | Skein's own | one of the kinds --> answer
 //                 any stage may throw a StatusError, which becomes the answer
 
-import { asSkeinError, SkeinError } from '../../runtime/index.ts';
+import { asSkeinError, SkeinError, createTurns } from '../../runtime/index.ts';
 import { admissionRevision } from '../objects/admission-record.ts';
 import { closed } from '../objects/store/sealing/closed-secret.ts';
 import { isCustom } from '../kinds/kinds.ts';
@@ -62,7 +62,6 @@ import { toldProtocol } from './streams/told-websocket.ts';
 import { createWatchCount } from './watch/watch-count.ts';
 import { ATTEMPTS_LIMIT } from './writes/commit.ts';
 import { DefinitionChanged } from './writes/definition-writes.ts';
-import { createTurns } from './writes/turns.ts';
 
 export type UpgradeOutcome = (
   | PodConnection

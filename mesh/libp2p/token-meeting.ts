@@ -44,7 +44,7 @@ export interface Meeting {
 
 /**
  * Errors: invalid (address), unavailable (nothing answers), unauthorized (another cluster), and those that `act`
- * throws. If the other side broke off, as it does with those that take too long, the details have `isBrokenOff`.
+ * throws. The details have `isBusy` if the other side is there, but broke off or cannot decide now.
  */
 export async function meetByToken<T>(
   options: MeetingOptions,
@@ -69,7 +69,7 @@ export async function meetByToken<T>(
     const { message } = asSkeinError(error);
     if (connection === undefined || !isOfWire) return failed(asSkeinError(error));
     const sentence = `the peer at ${options.address} broke off (${message}): if it is busy, try again`;
-    return failed(new SkeinError('unavailable', sentence, { isBrokenOff: true }, error));
+    return failed(new SkeinError('unavailable', sentence, { isBusy: true }, error));
   } finally {
     await node?.stop();
   }
@@ -137,5 +137,6 @@ const PASSED_ON: readonly string[] = [
 
 export function refusal(refused: { readonly code: string; readonly message: string }): SkeinError {
   const code = PASSED_ON.includes(refused.code) ? (refused.code as ErrorCode) : 'unavailable';
-  return new SkeinError(code, `the cluster did not let this peer in: ${refused.message}`);
+  const details = code === 'unavailable' ? { isBusy: true } : {};
+  return new SkeinError(code, `the cluster did not let this peer in: ${refused.message}`, details);
 }

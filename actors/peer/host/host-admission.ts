@@ -50,6 +50,7 @@ import type { AccountAlgorithm, AccountClaims, AccountKey } from '../../objects/
 import type { Behalf } from '../../objects/behalf.ts';
 import { generationOf, pointOf, verifyEs256 } from '../../zone/admission/x509-authority.ts';
 import { pinOf } from './host-membership.ts';
+import { createJoinPace } from './join-pace.ts';
 import { takeZoneIn } from './zone-tying.ts';
 import type { OpenedParts } from '../peer-parts.ts';
 import type { MeshPorts } from '../peer-ports.ts';
@@ -277,10 +278,18 @@ export function createHostAdmission(options: HostAdmissionOptions): HostAdmissio
     ask: (at: NonNullable<typeof working>) => Promise<Result<T>>,
   ): Promise<Result<T>> => (working === undefined ? Promise.resolve(starting()) : ask(working));
 
+  const inPace = createJoinPace(clock, {
+    size: () => working?.parts.mesh.members().length ?? 0,
+    isAtWork: ({ peer, name }) =>
+      working?.parts.objects.view.get('Node', '', name) !== undefined ||
+      working?.parts.mesh.member(peer)?.facts.isWitness === true,
+  });
+
   return {
     begin,
     heard,
-    redeem: (request) => atWork(({ admission }) => admission.redeem(request)),
+    redeem: (request) =>
+      atWork(({ admission }) => inPace(request, () => admission.redeem(request))),
     redeemTie: (request) => atWork(({ admission, parts }) => takeZoneIn(request, admission, parts)),
     renew: (wish) => atWork(({ admission }) => admission.renew(wish)),
     signClient: (request, subject, lifeMs) =>

@@ -3,22 +3,32 @@
 import { wait } from '../../../runtime/index.ts';
 import type { Clock, Logger, Random, Result, SkeinError } from '../../../runtime/index.ts';
 
-const TRIES_LIMIT = 8;
+/** How often a member may break off, or its log not answer. */
+const MISHAPS_LIMIT = 8;
+/** How long a machine waits for its turn behind others. */
+const PATIENCE_MS = 600_000;
 /** The longest first pause. Each later one may be longer by as much, and chance parts those who came together. */
 const PAUSE_MS = 1_000;
+const LONGEST_PAUSE_MS = 8_000;
 
-const isBusy = ({ code, details }: SkeinError): boolean =>
-  code === 'overloaded' || details['isBrokenOff'] === true;
+const isMishap = ({ code, details }: SkeinError): boolean =>
+  code === 'timeout' || details['isBusy'] === true;
 
 /** A join may be repeated: the zone counts one use of the token for each peer. */
 export async function triedWhileBusy<T>(
   join: () => Promise<Result<T>>,
   { clock, random, log }: { readonly clock: Clock; readonly random: Random; readonly log: Logger },
 ): Promise<Result<T>> {
+  const giveUpAtMs = clock.monotonicMs() + PATIENCE_MS;
+  let mishaps = 0;
+  const mayGoOn = (error: SkeinError): boolean =>
+    error.code === 'overloaded'
+      ? clock.monotonicMs() < giveUpAtMs
+      : isMishap(error) && ++mishaps < MISHAPS_LIMIT;
   for (let tries = 1; ; tries++) {
     const joined = await join();
-    if (joined.ok || !isBusy(joined.error) || tries === TRIES_LIMIT) return joined;
+    if (joined.ok || !mayGoOn(joined.error)) return joined;
     log.info('this peer was not let in yet, and asks again', { why: joined.error.message });
-    await wait(clock, random.integer(tries * PAUSE_MS));
+    await wait(clock, random.integer(Math.min(tries * PAUSE_MS, LONGEST_PAUSE_MS)));
   }
 }

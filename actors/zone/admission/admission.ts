@@ -14,7 +14,7 @@ import type {
   TieRequest,
 } from '../../../mesh/index.ts';
 import type { ActorRef, ActorSystem, Clock, Result } from '../../../runtime/index.ts';
-import { failed, formatAddress, ok, SkeinError } from '../../../runtime/index.ts';
+import { createTurns, failed, formatAddress, ok, SkeinError } from '../../../runtime/index.ts';
 import type { AccountClaims } from '../../objects/account-claims.ts';
 import type { SecretKey } from '../../objects/store/sealing/secret-cipher.ts';
 import { apiAddressOf, networkOf } from '../../objects/network/zone-network.ts';
@@ -91,13 +91,22 @@ export function createAdmission(options: AdmissionOptions): Admission {
   const { store, clock } = options;
   const self = options.system.peer;
 
+  /** Each use of a token changes its record, so of those decided at once only one could succeed. */
+  const inTurn = createTurns();
+
   const redeemHere = async (
     request: JoinRequest,
     authority: Authority,
   ): Promise<Result<JoinGrant>> => {
+    const giveUpAtMs = clock.monotonicMs() + FORWARD_DEADLINE_MS;
     const current = await store.barrier(FORWARD_DEADLINE_MS);
     if (!current.ok) return current;
-    for (let attempt = 0; attempt < ATTEMPTS_LIMIT; attempt++) {
+    const listed = await inTurn(request.tokenId, () => list(request, giveUpAtMs));
+    return listed.ok ? grant(request, authority) : listed;
+  };
+
+  const list = async (request: JoinRequest, giveUpAtMs: number): Promise<Result<void>> => {
+    for (let attempt = 0; attempt < ATTEMPTS_LIMIT && clock.monotonicMs() < giveUpAtMs; attempt++) {
       const decided = decideRedemption(
         request,
         {
@@ -112,7 +121,7 @@ export function createAdmission(options: AdmissionOptions): Admission {
       if (!decided.ok) return decided;
       const written = await store.transact(decided.value, inNameOf({ type: 'authority' }));
       if (!written.ok) return written;
-      if (written.value.succeeded) return grant(request, authority);
+      if (written.value.succeeded) return ok(undefined);
     }
     return failed(new SkeinError('overloaded', 'many peers join at once: ask again'));
   };

@@ -2,6 +2,7 @@
 
 import { deepEqual, equal } from 'node:assert/strict';
 import { triedWhileBusy } from '../../../actors/peer/host/join-tries.ts';
+import { refusal } from '../../../mesh/libp2p/token-meeting.ts';
 import {
   createRingLogger,
   createSeededRandom,
@@ -13,7 +14,9 @@ import {
 import type { Result } from '../../../runtime/index.ts';
 
 const FULL = failed(new SkeinError('overloaded', '16 peers are joining here'));
-const BROKEN = failed(new SkeinError('unavailable', 'broke off', { isBrokenOff: true }));
+const LATE = failed(refusal({ code: 'timeout', message: 'the replica did not answer' }));
+const LEADERLESS = failed(refusal({ code: 'unavailable', message: 'there is no leader' }));
+const BROKEN = failed(new SkeinError('unavailable', 'broke off', { isBusy: true }));
 
 /** The member gives these answers, and the last one from then on. */
 async function joinWith(...answers: readonly Result<string>[]) {
@@ -23,7 +26,7 @@ async function joinWith(...answers: readonly Result<string>[]) {
   let tries = 0;
   const ask = (): Promise<Result<string>> => Promise.resolve(answers[tries++] ?? answers.at(-1)!);
   const joining = triedWhileBusy(ask, ports);
-  await simulation.run({ untilMs: 60_000 });
+  await simulation.run({ untilMs: 700_000 });
   return { joined: await joining, tries };
 }
 
@@ -32,13 +35,23 @@ describe('a machine that joins', () => {
     deepEqual(await joinWith(FULL, BROKEN, ok('member')), { joined: ok('member'), tries: 3 });
   });
 
+  it('asks again while the log of the member does not answer', async () => {
+    deepEqual(await joinWith(LATE, LEADERLESS, ok('member')), { joined: ok('member'), tries: 3 });
+  });
+
   it('says at once that nobody is there, or that it is refused', async () => {
     for (const code of ['unavailable', 'unauthorized', 'conflict'] as const) {
       equal((await joinWith(failed(new SkeinError(code, 'no')))).tries, 1, code);
     }
   });
 
+  it('waits long for its turn behind others', async () => {
+    const crowded = Array.from({ length: 50 }, () => FULL);
+    deepEqual(await joinWith(...crowded, ok('member')), { joined: ok('member'), tries: 51 });
+  });
+
   it('gives up in the end, with the last reason', async () => {
-    deepEqual(await joinWith(BROKEN, FULL), { joined: FULL, tries: 8 });
+    deepEqual(await joinWith(LATE, BROKEN), { joined: BROKEN, tries: 8 });
+    equal((await joinWith(BROKEN, FULL)).joined, FULL);
   });
 });

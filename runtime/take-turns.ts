@@ -3,7 +3,7 @@
 /** Starts `work` after all earlier work with this name has ended. Resolves and rejects like it. */
 export type TakeTurns = <T>(name: string, work: () => Promise<T>) => Promise<T>;
 
-/** Keeps a name only while work is waiting under it; flow control limits the amount. */
+/** Keeps a name only while work is waiting under it. The caller limits the amount. */
 export function createTurns(): TakeTurns {
   const last = new Map<string, Promise<unknown>>();
   return (name, work) => {
