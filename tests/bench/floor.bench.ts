@@ -1,0 +1,34 @@
+// What keeps one client's put and an idle peer from being cheaper: each cause by itself, in a program that does nothing
+// else.
+//
+//   node [--no-opt] dist/tests/bench/floor.bench.js [--only disk|worker|wake-ups|warming]
+//
+// With --no-opt V8 never optimises, in the peers of `warming` either.
+
+import { mkdtemp, rm } from 'node:fs/promises';
+import { loadavg, tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { measureDisk, measureWakeUps, measureWorker } from './floor/bare-costs.ts';
+import { measureWarming } from './floor/warming.ts';
+
+const { values: options } = parseArgs({ options: { only: { type: 'string' } } });
+
+const parts = {
+  disk: measureDisk,
+  worker: measureWorker,
+  'wake-ups': measureWakeUps,
+  warming: measureWarming,
+};
+
+const figures: Record<string, unknown> = { loadBefore: loadavg()[0] };
+const directory = await mkdtemp(join(tmpdir(), 'skein-floor-bench-'));
+try {
+  for (const [name, measure] of Object.entries(parts)) {
+    if (options.only === undefined || options.only === name)
+      figures[name] = await measure(directory);
+  }
+} finally {
+  await rm(directory, { recursive: true });
+}
+console.log(JSON.stringify({ bench: 'floor', ...figures }));
