@@ -2,6 +2,7 @@
 
 import type { IncomingMessage } from 'node:http';
 import { Agent, request as httpsRequest } from 'node:https';
+import { trusting } from '../runtime/index.ts';
 import { CommandFailure, EXIT, unreachablePeer } from './failure.ts';
 import type { PeerAccess } from './kubeconfig.ts';
 
@@ -46,7 +47,7 @@ export interface ClientOptions {
 
 /** The TLS options, for requests and for WebSockets. */
 export const tlsOf = (peer: PeerAccess): Record<string, unknown> => ({
-  ...(peer.authority === undefined ? {} : { ca: peer.authority }),
+  ...trusting(peer.authority),
   ...(peer.certificate === undefined ? {} : { cert: peer.certificate }),
   ...(peer.key === undefined ? {} : { key: peer.key }),
   ...(peer.serverName === undefined ? {} : { servername: peer.serverName }),

@@ -32,6 +32,7 @@ export type { StreamLoggerOptions } from './stream-logger.ts';
 export { createSystemClock } from './system-clock.ts';
 export { createSystemRandom } from './system-random.ts';
 export type { ActorSystem, RemoteResolver } from './system.ts';
+export { trusting } from './trust.ts';
 export { wait } from './wait.ts';
 export { readYaml, repeatedKeys } from './yaml/read-yaml.ts';
 export { decodeText } from './yaml/text-bytes.ts';

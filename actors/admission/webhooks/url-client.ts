@@ -3,7 +3,7 @@
 import { request as requestPlain } from 'node:http';
 import { request as requestSecure } from 'node:https';
 import type { TLSSocket } from 'node:tls';
-import { asSkeinError, failed, ok, SkeinError } from '../../../runtime/index.ts';
+import { asSkeinError, failed, ok, SkeinError, trusting } from '../../../runtime/index.ts';
 import type { Clock, Result } from '../../../runtime/index.ts';
 import { serverAt, watchCertificate } from '../../objects/services/certificate-life.ts';
 import type { SawCertificate } from '../../objects/services/certificate-life.ts';
@@ -11,7 +11,7 @@ import type { ServiceAnswer } from '../../objects/services/service-client.ts';
 
 export interface UrlQuestion {
   readonly url: URL;
-  /** The authorities (PEM) that may have signed the server's certificate. Default: those that Node knows. */
+  /** The server's certificate (PEM), or authorities that may have signed it. Default: those that Node knows. */
   readonly ca: string | undefined;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string;
@@ -30,10 +30,9 @@ export const createUrlClient =
   ({ url, ca, headers, body, method = 'POST', timeoutMs, answerLimitBytes }) =>
     new Promise((resolve) => {
       const length = { 'content-length': Buffer.byteLength(body) };
-      const trust = ca === undefined ? {} : { ca };
       const request = url.protocol === 'http:' ? requestPlain : requestSecure;
       const asked = request(url, {
-        ...trust,
+        ...trusting(ca),
         method,
         headers: { ...headers, ...length },
         agent: false,

@@ -164,8 +164,8 @@ export function createHttpProxy(clock: Clock): HttpProxy {
     if (!dialled.ok) return unreachable(dialled.error.message);
     const plain = dialled.value;
     // Like Kubernetes, this does not verify the certificate of a pod, which has no known authority.
-    const trusting = { servername: '', rejectUnauthorized: false };
-    const connection = isSecure ? secured(plain, server?.tls ?? trusting) : plain;
+    const unverified = { servername: '', rejectUnauthorized: false };
+    const connection = isSecure ? secured(plain, server?.tls ?? unverified) : plain;
     connection.on('error', () => undefined);
     connection.once('close', () => plain.destroy());
     const asked = started({ createConnection: () => connection });

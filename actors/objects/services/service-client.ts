@@ -5,7 +5,7 @@ import type { OutgoingHttpHeaders } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
 import type { TLSSocket } from 'node:tls';
-import { asSkeinError, failed, ok, SkeinError } from '../../../runtime/index.ts';
+import { asSkeinError, failed, ok, SkeinError, trusting } from '../../../runtime/index.ts';
 import type { Clock, Random, Result } from '../../../runtime/index.ts';
 import type { ObjectView } from '../objects.ts';
 import type { PodStreams } from '../pod-streams.ts';
@@ -18,7 +18,7 @@ import type { ServicePlace } from './service-backend.ts';
 export interface ServiceTls {
   /** The name that the server's certificate must have: NAME.NAMESPACE.svc. */
   readonly servername: string;
-  /** The authorities (PEM) that may have signed it. Default: those that Node knows. */
+  /** Its certificate (PEM), or authorities that may have signed it. Default: those that Node knows. */
   readonly ca?: string | undefined;
   /** False to take any certificate. */
   readonly rejectUnauthorized?: boolean;
@@ -32,7 +32,7 @@ export const serviceHost = ({ namespace, name }: Pick<ServicePlace, 'namespace' 
 
 /** Speaks TLS over an open connection. Both end together. */
 export function secured(plain: Duplex, tls: ServiceTls): TLSSocket {
-  const connection = connectTls({ socket: plain, ...tls });
+  const connection = connectTls({ socket: plain, ...tls, ...trusting(tls.ca) });
   connection.on('error', () => undefined);
   connection.once('close', () => plain.destroy());
   return connection;

@@ -18,13 +18,19 @@ import { createObjects } from '../../../actors/objects/store/object-store.ts';
 import { createSeededRandom, createSystemClock, ok } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
 import { createAuthority } from '../api/certificates.ts';
+import type { TestAuthority } from '../api/certificates.ts';
 import { createMemoryStore } from '../objects/memory-store.ts';
+
+const HOSTS = ['hook.default.svc', '127.0.0.1'];
 
 describe('a webhook s server', () => {
   const objects = createObjects(createMemoryStore());
   const clock = createSystemClock();
+  let authority: TestAuthority;
   let server: Server;
   let caBundle = '';
+  /** The server's own certificate. */
+  let own = '';
   /** What was seen of certificates. */
   const seen: (readonly [string, CertificateLife | undefined])[] = [];
   const sawCertificate: SawCertificate = (...told) => void seen.push(told);
@@ -35,10 +41,10 @@ describe('a webhook s server', () => {
   const port = (): number => (server.address() as AddressInfo).port;
 
   before(async () => {
-    const authority = await createAuthority();
+    authority = await createAuthority();
     caBundle = Buffer.from(authority.certificate).toString('base64');
-    const hosts = ['hook.default.svc', '127.0.0.1'];
-    const { key, certificate: cert } = await authority.issue('CN=a', 'server', hosts);
+    const { key, certificate: cert } = await authority.issue('CN=a', 'server', HOSTS);
+    own = cert;
     server = createServer({ key, cert }, (request, response) => {
       const path = new URL(request.url!, 'https://a').pathname;
       if (path === '/never') return;
@@ -114,6 +120,17 @@ describe('a webhook s server', () => {
     assert.equal(String(meshed.value.body), 'POST /b?timeout=2s ü');
   });
 
+  it('is believed when the bundle holds its own certificate, but not another of its authority', async () => {
+    const sibling = await authority.issue('CN=a', 'server', HOSTS);
+    const service = { namespace: 'default', name: 'hook' };
+    for (const place of [{ url: byUrl('/').client.url! }, { service }]) {
+      const trusting = (certificate: string) =>
+        ask(byUrl('', { client: { ...place, caBundle: btoa(certificate) } }));
+      assert.ok((await trusting(own)).ok);
+      assert.match(refused(await trusting(sibling.certificate)), /^unavailable: .*certificate/);
+    }
+  });
+
   it('fails with the reason: nobody trusts it, silence, too long an answer, nobody there', async () => {
     const { url } = byUrl('/').client;
     assert.match(
@@ -143,11 +160,9 @@ describe('a webhook s server', () => {
   });
 
   it('shows when its certificate ends, and that it has ended', async () => {
-    const authority = await createAuthority();
     const untilMs = Math.floor(clock.wallMs() / 1_000) * 1_000;
     const secureContext = async (notAfter: number) => {
-      const hosts = ['hook.default.svc', '127.0.0.1'];
-      const issued = await authority.issue('CN=a', 'server', hosts, new Date(notAfter));
+      const issued = await authority.issue('CN=a', 'server', HOSTS, new Date(notAfter));
       server.setSecureContext({ key: issued.key, cert: issued.certificate });
     };
     const ca = Buffer.from(authority.certificate).toString('base64');

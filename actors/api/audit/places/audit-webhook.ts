@@ -4,7 +4,7 @@
 
 import { request as askHttp } from 'node:http';
 import { request as askHttps } from 'node:https';
-import { asSkeinError, wait } from '../../../../runtime/index.ts';
+import { asSkeinError, trusting, wait } from '../../../../runtime/index.ts';
 import type { Clock, Logger } from '../../../../runtime/index.ts';
 import type { AuditEvent } from '../audit-event.ts';
 import { AUDIT_VERSION } from '../audit-policy.ts';
@@ -81,6 +81,7 @@ const post = ({ server, headers, ...tls }: WebhookAccess, text: string) =>
       server,
       {
         ...tls,
+        ...trusting(tls.ca),
         method: 'POST',
         headers: {
           ...headers,

@@ -1,7 +1,7 @@
 // Tells receivers, by HTTPS or by e-mail: the adapter to the world outside.
 
 import { readFileSync } from 'node:fs';
-import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import { asSkeinError, failed, ok, SkeinError, trusting } from '../../../../runtime/index.ts';
 import type { Clock, Result } from '../../../../runtime/index.ts';
 import { createUrlClient } from '../../../admission/webhooks/url-client.ts';
 import type { Notice } from '../notice.ts';
@@ -78,7 +78,7 @@ async function mail(receiver: Receiver, { title, text, dashboard }: Notice): Pro
     // A password is never sent in the clear.
     requireTLS: username !== undefined,
     ...(username !== undefined && { auth: { user: username, pass: password } }),
-    ...(ca !== undefined && { tls: { ca } }),
+    tls: trusting(ca),
     connectionTimeout: ANSWER_MS,
     greetingTimeout: ANSWER_MS,
     socketTimeout: ANSWER_MS,
