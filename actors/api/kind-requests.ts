@@ -9,7 +9,7 @@ import { get, readNewest } from './reads/get.ts';
 import { list } from './reads/list.ts';
 import type { ApiResponse } from './request/api-request.ts';
 import { badRequest, methodNotAllowed, noSuchPath } from './status.ts';
-import { logOptions, podTarget } from './streams/pod-log.ts';
+import { logOptions, podTarget, whyWaiting } from './streams/pod-log.ts';
 import { streamRefusal } from './streams/pod-connection.ts';
 import type { WatchCount } from './watch/watch-count.ts';
 import { watch } from './watch/watch.ts';
@@ -26,7 +26,10 @@ async function answerLog(exchange: Exchange): Promise<ApiResponse> {
   const pod = (await readNewest(exchange)) as Pod;
   const options = logOptions(pod, request.query, gateway.clock.wallMs());
   const opened = await gateway.streams.logs(podTarget(pod), options);
-  if (!opened.ok) throw streamRefusal(opened.error, exchange, route.name);
+  if (!opened.ok) {
+    const why = opened.error.code === 'not-found' ? whyWaiting(pod, options.container) : undefined;
+    throw why === undefined ? streamRefusal(opened.error, exchange, route.name) : badRequest(why);
+  }
   return {
     type: 'stream',
     status: 200,

@@ -34,6 +34,19 @@ export function containerName(pod: Readonly<Pod>, asked: string): string {
   );
 }
 
+/** Why a container has no log yet, in the words by which clients know that they should ask again. */
+export function whyWaiting({ metadata, status }: Readonly<Pod>, container: string) {
+  const found = [
+    ...(status?.containerStatuses ?? []),
+    ...(status?.initContainerStatuses ?? []),
+    ...(status?.ephemeralContainerStatuses ?? []),
+  ].find(({ name }) => name === container);
+  const waiting = found?.state?.waiting;
+  if (waiting === undefined || found?.lastState?.terminated !== undefined) return undefined;
+  const reason = waiting.reason ?? 'ContainerCreating';
+  return `container "${container}" in pod "${metadata?.name}" is waiting to start: ${reason}`;
+}
+
 function since(query: URLSearchParams, nowMs: number): number | undefined {
   const seconds = wholeNumber(query, 'sinceSeconds');
   const time = query.get('sinceTime') ?? '';

@@ -28,8 +28,8 @@ export interface FakeCommand {
 
 export interface FakeStreams extends PodStreams {
   readonly logRequests: { readonly target: PodTarget; readonly options: LogOptions }[];
-  /** What the next log holds. */
-  log: Readable;
+  /** What the next log holds; undefined when its container has not started. */
+  log: Readable | undefined;
   /** Connects to a port; refuses by default. */
   dial: (port: number) => Result<Duplex>;
   /** Resolves with the next command that is run, or attached to. */
@@ -56,7 +56,9 @@ export function createFakeStreams(): FakeStreams {
     nextCommand: () => new Promise((resolve) => waiting.push(resolve)),
     logs: async (target, options) => {
       streams.logRequests.push({ target, options });
-      return ok(streams.log);
+      return streams.log === undefined
+        ? failed(new SkeinError('not-found', 'no such container has started there'))
+        : ok(streams.log);
     },
     exec: async (target, options) =>
       options.command[0] === 'missing'

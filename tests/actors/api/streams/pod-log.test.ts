@@ -75,6 +75,27 @@ describe("a pod's log", () => {
     assert.deepEqual(streams.logRequests, []);
   });
 
+  it('says what a container waits for, unless it has run before', async () => {
+    streams.log = undefined;
+    const state = { waiting: { reason: 'ErrImagePull' } };
+    const lastState = { terminated: { exitCode: 1 } };
+    const pod = await fixture.json('GET', `${PODS}/two`);
+    const containerStatuses = [
+      { name: 'a', state },
+      { name: 'b', state, lastState },
+    ];
+    await fixture.json('PUT', `${PODS}/two/status`, { ...pod, status: { containerStatuses } });
+    const refusal = async (name: string) => {
+      const { code, message } = await fixture.json('GET', `${PODS}/two/log?container=${name}`);
+      return [code, message];
+    };
+    assert.deepEqual(await refusal('a'), [
+      400,
+      'container "a" in pod "two" is waiting to start: ErrImagePull',
+    ]);
+    assert.deepEqual(await refusal('b'), [400, 'no such container has started there']);
+  });
+
   it('hands on what the peer sends', async () => {
     streams.log = Readable.from(['a\n', 'b\n']);
     const response = await fixture.ask('GET', `${PODS}/one/log`);
