@@ -345,7 +345,7 @@ export function zoneDuties(
       usage,
       apiAuthority,
       () => speaks(store.view, 'kubernetes-slices'),
-      series,
+      { series, ask },
       hasControllers === false,
     ),
     ...addressingDuties(store, objects, {

@@ -6,7 +6,9 @@ import type { ObjectView } from '../objects.ts';
 import { frontProxyClient } from './front-proxy.ts';
 import type { ServicePlace } from './service-backend.ts';
 import { serviceHost } from './service-client.ts';
-import type { ServiceTls } from './service-client.ts';
+import type { ServiceQuestion, ServiceTls } from './service-client.ts';
+
+const ANSWER_LIMIT_BYTES = 4 * 1024 * 1024;
 
 /** Undefined for a group and version that are served here. */
 export function placeOfServer({ spec }: Readonly<APIService>): ServicePlace | undefined {
@@ -63,8 +65,27 @@ export const identityHeaders = ({
   ),
 });
 
-/** In whose name peers ask for what a server offers. */
+/** In whose name peers ask a server for themselves. */
 export const AGGREGATOR: Requester = {
   name: 'system:kube-aggregator',
   groups: ['system:masters'],
 };
+
+/** A GET for JSON that a peer needs itself. Undefined for a group and version that are served here. */
+export function questionToServer(
+  view: Pick<ObjectView, 'get'>,
+  server: Readonly<APIService>,
+  path: string,
+  timeoutMs: number,
+): ServiceQuestion | undefined {
+  const service = placeOfServer(server);
+  if (service === undefined) return undefined;
+  return {
+    service,
+    tls: tlsOfServer(view, server, service),
+    path,
+    headers: { accept: 'application/json', ...identityHeaders(AGGREGATOR) },
+    timeoutMs,
+    answerLimitBytes: ANSWER_LIMIT_BYTES,
+  };
+}

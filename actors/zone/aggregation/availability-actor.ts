@@ -9,11 +9,9 @@ import { timestamp } from '../../kinds/meta/meta.ts';
 import type { ObjectChange, Objects } from '../../objects/objects.ts';
 import { servicesOfChange } from '../../objects/service-slices.ts';
 import {
-  AGGREGATOR,
   discoveryPath,
-  identityHeaders,
   placeOfServer,
-  tlsOfServer,
+  questionToServer,
 } from '../../objects/services/extension-server.ts';
 import type { AskService } from '../../objects/services/service-client.ts';
 import { fenceCompare, WORK_SUPERVISION, workName } from '../duties/duty.ts';
@@ -26,7 +24,6 @@ const REST_MS = 30_000;
 /** Sooner while a server does not answer, since it may be starting. */
 const AGAIN_MS = 2_000;
 const ANSWER_MS = 5_000;
-const ANSWER_LIMIT_BYTES = 4 * 1024 * 1024;
 
 interface AvailabilityArguments {
   readonly objects: Objects;
@@ -48,18 +45,9 @@ async function verdictFor(
   { objects: { view }, ask }: AvailabilityArguments,
   service: Stored<'APIService'>,
 ): Promise<Verdict> {
-  const place = placeOfServer(service);
-  if (place === undefined) return LOCAL;
   const path = discoveryPath(service);
-  const answer = await ask({
-    service: place,
-    tls: tlsOfServer(view, service, place),
-    path,
-    headers: { accept: 'application/json', ...identityHeaders(AGGREGATOR) },
-    timeoutMs: ANSWER_MS,
-    answerLimitBytes: ANSWER_LIMIT_BYTES,
-  });
-  return verdictOn(path, answer);
+  const question = questionToServer(view, service, path, ANSWER_MS);
+  return question === undefined ? LOCAL : verdictOn(path, await ask(question));
 }
 
 async function judge(

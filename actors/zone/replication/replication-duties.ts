@@ -5,12 +5,12 @@ import { controllerDuty } from '../duties/controller-actor.ts';
 import type { DutyDefinition } from '../duties/duty.ts';
 import type { Objects } from '../../objects/objects.ts';
 import type { UsageCollection } from '../../objects/node-usage.ts';
-import type { LeafSource } from '../../series/leaf.ts';
 import { extensionAccess } from './access/extension-access.ts';
 import { roleController } from './access/role-controller.ts';
 import { rootCaPublisher } from './access/root-ca-publisher.ts';
 import { serviceAccountController } from './access/service-account-controller.ts';
 import { autoscalerDuty } from './autoscaling/autoscaler-actor.ts';
+import type { MetricSources } from './autoscaling/autoscaler-actor.ts';
 import { cronJobController } from './cron-job/cron-job-controller.ts';
 import { daemonSetController } from './daemon-set/daemon-set-controller.ts';
 import { definitionController } from './definitions/definition-controller.ts';
@@ -52,7 +52,7 @@ export function replicationDuties(
   usage: UsageCollection,
   apiAuthority: () => string | undefined,
   isNameKnown: IsNameKnown = () => true,
-  series?: () => LeafSource | undefined,
+  metrics: MetricSources = {},
   isBareApi = false,
 ): readonly DutyDefinition[] {
   const controllers = [
@@ -88,6 +88,6 @@ export function replicationDuties(
   ];
   return [
     ...controllers.map((controller) => controllerDuty(controller, objects)),
-    autoscalerDuty(objects, usage, store.view, series),
+    autoscalerDuty(objects, usage, store.view, metrics),
   ];
 }

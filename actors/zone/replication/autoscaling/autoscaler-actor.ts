@@ -8,6 +8,7 @@ import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import { unreachable } from '../../../../runtime/index.ts';
 import type { NodeUsage, UsageCollection } from '../../../objects/node-usage.ts';
 import type { ObjectChange, Objects } from '../../../objects/objects.ts';
+import type { AskService } from '../../../objects/services/service-client.ts';
 import { runsElsewhere } from '../../../objects/zones/origins.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { parseWorkKey, workKey } from '../../duties/controller.ts';
@@ -15,13 +16,17 @@ import type { DutyDefinition, Fence } from '../../duties/duty.ts';
 import { WORK_SUPERVISION, fenceCompare, workName } from '../../duties/duty.ts';
 import { noteWrites } from '../../duties/notes.ts';
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
+import type { Selector } from '../../../kinds/values/label-selectors.ts';
 import type { LeafSource } from '../../../series/leaf.ts';
 import { availableElsewhere } from '../deployment/shared-deployment.ts';
 import { decideScale } from './autoscaling-decision.ts';
+import { metricKey } from './metrics-now.ts';
+import type { MetricsNow } from './metrics-now.ts';
 import { scaleTargetOf } from './scale-target.ts';
+import type { ScaleTarget } from './scale-target.ts';
 import type { ScalingHistory } from './scaling-pace.ts';
-import { readSeriesFor } from './series-reading.ts';
-import type { MetricsNow } from './series-reading.ts';
+import { readFromSeries } from './series-reading.ts';
+import { readFromServers } from './server-reading.ts';
 
 const NAME = 'autoscaler';
 const LOOK_EVERY_MS = 15_000;
@@ -29,15 +34,23 @@ const OVERTAKEN_MS = 500;
 
 interface Measured {
   readonly usages: ReadonlyMap<string, NodeUsage>;
-  readonly exported: MetricsNow | undefined;
+  readonly exported: MetricsNow;
 }
 
-const NOTHING: Measured = { usages: new Map(), exported: undefined };
+const NOTHING: Measured = { usages: new Map(), exported: new Map() };
+
+/** Who knows other metrics than CPU and memory. */
+export interface MetricSources {
+  /** What pods export. */
+  readonly series?: () => LeafSource | undefined;
+  /** Reaches the servers of APIServices. */
+  readonly ask?: AskService;
+}
 
 interface AutoscalerArguments {
   readonly objects: Objects;
   readonly usage: UsageCollection;
-  readonly series: () => LeafSource | undefined;
+  readonly sources: MetricSources;
   readonly records: Pick<StoreView, 'get'>;
   readonly fence: Fence;
 }
@@ -96,6 +109,21 @@ const read = ({ objects }: AutoscalerState, key: string) => {
   return objects.view.get('HorizontalPodAutoscaler', namespace, name);
 };
 
+/** A server that has taken a metric's API is asked first. What it does not give, pods may export. */
+async function readExported(
+  { objects: { view }, sources: { series, ask } }: AutoscalerState,
+  { metadata, spec }: Stored<'HorizontalPodAutoscaler'>,
+  selector: Selector,
+  nowMs: number,
+): Promise<MetricsNow> {
+  const { namespace = '' } = metadata ?? {};
+  const { metrics = [] } = spec!;
+  const served = ask && (await readFromServers({ view, ask, namespace, selector }, metrics));
+  const rest = metrics.filter((metric) => typeof served?.get(metricKey(metric)) !== 'object');
+  const own = await readFromSeries(view, series?.(), namespace, rest, nowMs).catch(() => []);
+  return new Map([...(served ?? []), ...own]);
+}
+
 function look(state: AutoscalerState, key: string, ctx: Doing): void {
   const autoscaler = read(state, key);
   if (autoscaler === undefined) {
@@ -114,15 +142,15 @@ function look(state: AutoscalerState, key: string, ctx: Doing): void {
   }
   state.busy.add(key);
   const target = scaleTargetOf(state.objects.view, namespace, autoscaler.spec!.scaleTargetRef);
-  const pods = typeof target === 'string' ? [] : target.pods;
+  const { pods = [], selector }: Partial<ScaleTarget> = typeof target === 'string' ? {} : target;
   const nodes = new Set(pods.flatMap(({ spec }) => spec?.nodeName ?? []));
   ctx.run(
     async (): Promise<Measured> => {
       const [usages, exported] = await Promise.all([
         state.usage.of([...nodes]),
-        readSeriesFor(autoscaler, state.objects.view, state.series(), ctx.clock.wallMs()).catch(
-          () => undefined,
-        ),
+        selector === undefined
+          ? NOTHING.exported
+          : readExported(state, autoscaler, selector, ctx.clock.wallMs()),
       ]);
       return { usages, exported };
     },
@@ -209,7 +237,7 @@ export const autoscalerDuty = (
   objects: Objects,
   usage: UsageCollection,
   records: Pick<StoreView, 'get'>,
-  series: () => LeafSource | undefined = () => undefined,
+  sources: MetricSources,
 ): DutyDefinition => ({
   name: NAME,
   writes: {
@@ -231,7 +259,7 @@ export const autoscalerDuty = (
     spawn(
       workName(NAME, fence),
       autoscalerActor,
-      { objects, usage, series, records, fence },
+      { objects, usage, sources, records, fence },
       WORK_SUPERVISION,
     ),
 });

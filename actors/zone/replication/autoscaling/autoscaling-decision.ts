@@ -8,7 +8,7 @@ import type {
   HorizontalPodAutoscalerCondition,
   MetricStatus,
 } from 'kubernetes-types/autoscaling/v2.d.ts';
-import { withCondition } from '../../../kinds/meta/conditions.ts';
+import { findCondition, withCondition } from '../../../kinds/meta/conditions.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { formatSelector, matchesLabels } from '../../../kinds/values/label-selectors.ts';
@@ -18,17 +18,16 @@ import type { Note } from '../../duties/controller.ts';
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
 import { readMetric } from './metric-reading.ts';
 import type { NoReading, Reading } from './metric-reading.ts';
+import type { MetricsNow } from './metrics-now.ts';
 import { resizing, scaleTargetOf } from './scale-target.ts';
 import type { ScaleTarget } from './scale-target.ts';
 import { paceOf, remember } from './scaling-pace.ts';
 import type { ScalingHistory } from './scaling-pace.ts';
-import type { MetricsNow } from './series-reading.ts';
 
 export interface Facts {
   readonly view: ObjectView;
   readonly usages: ReadonlyMap<string, NodeUsage>;
-  /** What the metrics are now that programs export. Undefined where nobody keeps series. */
-  readonly exported?: MetricsNow | undefined;
+  readonly exported: MetricsNow;
   /** How many pods of the target run in other zones. */
   readonly elsewhere?: number;
   /** Undefined at the first decision. */
@@ -164,6 +163,21 @@ function byMetrics(
   };
 }
 
+const hasScaledToZero = ({ status }: HorizontalPodAutoscaler): boolean =>
+  findCondition(status?.conditions, 'ScaledToZero')?.status === 'True';
+
+/** What a new size changes of that. */
+function zeroConditions(autoscaler: HorizontalPodAutoscaler, replicas: number): Conditions {
+  if (replicas === 0) {
+    const message = 'the HPA controller scaled the workload to zero';
+    return [condition('ScaledToZero', true, 'ScaledToZero', message)];
+  }
+  const message = 'the HPA controller did not scale the workload to zero';
+  return hasScaledToZero(autoscaler)
+    ? [condition('ScaledToZero', false, 'NotScaledToZero', message)]
+    : [];
+}
+
 function outcomeFor(
   facts: Facts,
   autoscaler: HorizontalPodAutoscaler,
@@ -172,7 +186,8 @@ function outcomeFor(
 ): Outcome {
   const { minReplicas: min = 1, maxReplicas: max } = autoscaler.spec!;
   const { replicas } = target;
-  if (replicas === 0 && min !== 0) {
+  // Whoever sets the size to zero by hand wants it to stay so.
+  if (replicas === 0 && !hasScaledToZero(autoscaler)) {
     const message = 'scaling is disabled since the replica count of the target is zero';
     const disabled = condition('ScalingActive', false, 'ScalingDisabled', message);
     return { conditions: [GOT_SCALE, disabled] };
@@ -253,7 +268,11 @@ export function decideScale(facts: Facts, autoscaler: Stored<'HorizontalPodAutos
   const message = `New size: ${size.replicas}; reason: ${size.why}`;
   const done = {
     ...outcome,
-    conditions: [...outcome.conditions, condition('AbleToScale', true, 'SucceededRescale', able)],
+    conditions: [
+      ...outcome.conditions,
+      condition('AbleToScale', true, 'SucceededRescale', able),
+      ...zeroConditions(autoscaler, size.replicas),
+    ],
     notes: [
       ...(outcome.notes ?? []),
       { type: 'Normal', reason: 'SuccessfulRescale', message } as const,

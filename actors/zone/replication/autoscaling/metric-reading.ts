@@ -7,8 +7,10 @@ import type {
   MetricSpec,
   MetricStatus,
   MetricTarget,
+  ObjectMetricSource,
   PodsMetricSource,
 } from 'kubernetes-types/autoscaling/v2.d.ts';
+import { isPodActive, isPodReady } from '../../../kinds/pod/pod-status.ts';
 import {
   bytesQuantity,
   millisQuantity,
@@ -17,13 +19,13 @@ import {
   quantityUnits,
 } from '../../../kinds/values/quantity.ts';
 import type { NodeUsage } from '../../../objects/node-usage.ts';
+import { metricKey } from './metrics-now.ts';
+import type { MetricNow, MetricsNow } from './metrics-now.ts';
 import { podMetrics } from './pod-metrics.ts';
 import type { Measure, PodMetric } from './pod-metrics.ts';
 import { proposeReplicas } from './replica-proposal.ts';
 import type { Target, Tolerance } from './replica-proposal.ts';
 import type { ScaleTarget } from './scale-target.ts';
-import { metricKey } from './series-reading.ts';
-import type { MetricsNow } from './series-reading.ts';
 
 const DEFAULT_TOLERANCE = 0.1;
 
@@ -47,8 +49,7 @@ export interface Readable {
   readonly usages: ReadonlyMap<string, NodeUsage>;
   /** How many pods of the target run in other zones. */
   readonly elsewhere?: number | undefined;
-  /** What the metrics are now that programs export. Undefined where nobody keeps series. */
-  readonly exported?: MetricsNow | undefined;
+  readonly exported: MetricsNow;
   readonly nowMs: number;
 }
 
@@ -106,11 +107,18 @@ function readResource(
   };
 }
 
+/** The value, why a server gave none, or undefined when nobody has it. */
+type Told = MetricNow | string | undefined;
+
 /** As many pods as bring the average of what they export to its target. */
-function readPods(readable: Readable, { metric, target }: PodsMetricSource): Reading | NoReading {
-  const { autoscaler, exported, elsewhere, nowMs } = readable;
+function readPods(
+  readable: Readable,
+  { metric, target }: PodsMetricSource,
+  now: Told,
+): Reading | NoReading {
+  const { autoscaler, elsewhere, nowMs } = readable;
   const { pods, replicas } = readable.target;
-  const values = exported?.get(metricKey(metric))?.pods;
+  const values = typeof now === 'object' ? now.pods : undefined;
   const metrics = new Map<string, PodMetric>();
   for (const { metadata } of pods) {
     const value = values?.get(metadata?.name ?? '');
@@ -124,6 +132,7 @@ function readPods(readable: Readable, { metric, target }: PodsMetricSource): Rea
     message: `unable to get metric ${metric.name}: ${why}`,
     what,
   });
+  if (typeof now === 'string') return silent(now);
   if (metrics.size === 0) return silent('no pod of the target exports it');
   const answer = proposeReplicas({
     measure: { resource: metric.name },
@@ -144,47 +153,69 @@ function readPods(readable: Readable, { metric, target }: PodsMetricSource): Rea
   };
 }
 
-/** As many pods as bring what all series say together to its target, or to that for each pod. */
+/** As many pods as bring a value of the whole to its target, or to that for each pod. */
+function byTotal(readable: Readable, total: number, { type, value, averageValue }: MetricTarget) {
+  const { autoscaler, elsewhere = 0 } = readable;
+  const { replicas, pods } = readable.target;
+  const { up, down } = toleranceOf(autoscaler);
+  const isWithin = (ratio: number): boolean => 1 - down <= ratio && ratio <= 1 + up;
+  const millis = Math.round(total * 1_000);
+  if (averageValue !== undefined && (type === 'AverageValue' || value === undefined)) {
+    const needed = millis / quantityMillis(averageValue);
+    return {
+      replicas: isWithin(needed / replicas) ? replicas : Math.ceil(needed),
+      current: { averageValue: millisQuantity(Math.ceil(millis / Math.max(1, replicas))) },
+    };
+  }
+  const ratio = millis / quantityMillis(value);
+  const current = { value: millisQuantity(millis) };
+  if (replicas === 0) return { replicas: Math.ceil(ratio), current };
+  if (isWithin(ratio)) return { replicas, current };
+  // Pods that are still starting have not lowered the value yet: counting them would ask for ever more.
+  const ready = pods.filter((pod) => isPodActive(pod) && isPodReady(pod)).length + elsewhere;
+  const proposed = Math.ceil(ratio * ready);
+  return { replicas: ratio > 1 ? Math.max(replicas, proposed) : proposed, current };
+}
+
 function readExternal(
-  { autoscaler, exported, target: { replicas } }: Readable,
+  readable: Readable,
   { metric, target }: ExternalMetricSource,
+  now: Told = 'nobody in the namespace exports it',
 ): Reading | NoReading {
-  const now = exported?.get(metricKey(metric));
-  if (now === undefined) {
-    const { namespace } = autoscaler.metadata ?? {};
+  if (typeof now === 'string') {
+    const { namespace } = readable.autoscaler.metadata ?? {};
     return {
       reason: 'FailedGetExternalMetric',
-      message: `unable to get external metric ${namespace}/${metric.name}: nobody in the namespace exports it`,
+      message: `unable to get external metric ${namespace}/${metric.name}: ${now}`,
       what: `failed to get ${metric.name} external metric value`,
     };
   }
-  const isAverage = target.averageValue !== undefined;
-  const goal = quantityMillis(isAverage ? target.averageValue : target.value) / 1_000;
-  const ratio = now.sum / (goal * (isAverage ? replicas : 1));
-  const tolerance = toleranceOf(autoscaler);
-  const stays = 1 - tolerance.down <= ratio && ratio <= 1 + tolerance.up;
-  const shown = (value: number): string => millisQuantity(Math.ceil(value * 1_000));
-  return {
-    replicas: stays ? replicas : Math.ceil(ratio * replicas),
-    name: `external metric ${metric.name}`,
-    status: {
-      type: 'External',
-      external: {
-        metric,
-        current: isAverage
-          ? { averageValue: shown(now.sum / replicas) }
-          : { value: shown(now.sum) },
-      },
-    },
-  };
+  const { replicas, current } = byTotal(readable, now.sum, target);
+  const status = { type: 'External', external: { metric, current } };
+  return { replicas, name: `external metric ${metric.name}`, status };
 }
 
-const UNSERVED = (api: string): string =>
-  `unable to fetch metrics from ${api} metrics API: no ${api} metrics API (${api}.metrics.k8s.io) registered`;
+function readObject(
+  readable: Readable,
+  { describedObject, metric, target }: ObjectMetricSource,
+  now: Told = 'no custom metrics API (custom.metrics.k8s.io) registered',
+): Reading | NoReading {
+  const { kind, name } = describedObject;
+  if (typeof now === 'string') {
+    const { namespace } = readable.autoscaler.metadata ?? {};
+    return {
+      reason: 'FailedGetObjectMetric',
+      message: `unable to get metric ${metric.name} on ${kind} ${namespace}/${name}: ${now}`,
+      what: 'failed to get object metric value',
+    };
+  }
+  const { replicas, current } = byTotal(readable, now.sum, target);
+  const status = { type: 'Object', object: { describedObject, metric, current } };
+  return { replicas, name: `${kind} metric ${metric.name}`, status };
+}
 
 export function readMetric(readable: Readable, metric: MetricSpec): Reading | NoReading {
   const { type, resource, containerResource, pods, object, external } = metric;
-  const namespace = readable.autoscaler.metadata?.namespace;
   if (type === 'Resource' && resource !== undefined) {
     const { name, target } = resource;
     const found = readResource(readable, { resource: name }, target);
@@ -205,24 +236,8 @@ export function readMetric(readable: Readable, metric: MetricSpec): Reading | No
     const what = `failed to get ${container} container metric value`;
     return { reason: 'FailedGetContainerResourceMetric', message: found, what };
   }
-  if (readable.exported !== undefined) {
-    if (type === 'Pods' && pods !== undefined) return readPods(readable, pods);
-    if (type === 'External' && external !== undefined) return readExternal(readable, external);
-  }
-  if (type === 'External') {
-    const name = external?.metric.name;
-    return {
-      reason: 'FailedGetExternalMetric',
-      message: `unable to get external metric ${namespace}/${name}: ${UNSERVED('external')}`,
-      what: `failed to get ${name} external metric value`,
-    };
-  }
-  const name = (pods ?? object)?.metric.name;
-  const about = object?.describedObject;
-  const where = about === undefined ? '' : ` on ${about.kind} ${namespace}/${about.name}`;
-  return {
-    reason: `FailedGet${type}Metric`,
-    message: `unable to get metric ${name}: ${UNSERVED('custom')}${where}`,
-    what: `failed to get ${type.toLowerCase()} metric value`,
-  };
+  const now = readable.exported.get(metricKey(metric));
+  if (pods !== undefined) return readPods(readable, pods, now);
+  if (object !== undefined) return readObject(readable, object, now);
+  return readExternal(readable, external!, now);
 }

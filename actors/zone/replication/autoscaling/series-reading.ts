@@ -1,9 +1,6 @@
 // Reads the metrics that a HorizontalPodAutoscaler names from the series of all peers.
 
-import type {
-  HorizontalPodAutoscaler,
-  MetricIdentifier,
-} from 'kubernetes-types/autoscaling/v2.d.ts';
+import type { MetricIdentifier, MetricSpec } from 'kubernetes-types/autoscaling/v2.d.ts';
 import { selectorOf } from '../../../kinds/values/label-selectors.ts';
 import type { LabelRequirement } from '../../../kinds/values/label-selectors.ts';
 import { uidOfNamespace } from '../../../objects/namespace-uid.ts';
@@ -12,22 +9,12 @@ import { labelValue, METRIC_NAME, NAMESPACE_UID } from '../../../series/labels.t
 import { LOOKBACK_MS, NO_VALUE } from '../../../series/leaf.ts';
 import type { LeafQuestion, LeafSource } from '../../../series/leaf.ts';
 import type { Matcher } from '../../../series/matchers.ts';
+import { metricKey, summedUp } from './metrics-now.ts';
+import type { MetricsNow } from './metrics-now.ts';
 
 /** Counters are read as a rate for each second over this time. */
 const RATE_MS = 120_000;
 const COUNTER = /_total$/;
-
-/** What a metric is now: for each pod by name, and for all series together. */
-export interface MetricNow {
-  readonly pods: ReadonlyMap<string, number>;
-  readonly sum: number;
-}
-
-/** By `metricKey`; metrics that nobody exports are missing. */
-export type MetricsNow = ReadonlyMap<string, MetricNow>;
-
-export const metricKey = ({ name, selector }: MetricIdentifier): string =>
-  JSON.stringify([name, selector]);
 
 const escaped = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
 
@@ -67,40 +54,33 @@ function questionOf(
   };
 }
 
-const namedBy = ({ spec }: HorizontalPodAutoscaler): readonly MetricIdentifier[] =>
-  (spec?.metrics ?? []).flatMap(({ pods, external }) => (pods ?? external)?.metric ?? []);
-
 /** Peers that do not answer are left out: their pods have no value then. */
-export async function readSeriesFor(
-  autoscaler: HorizontalPodAutoscaler,
+export async function readFromSeries(
   view: Pick<ObjectView, 'get'>,
   source: LeafSource | undefined,
+  namespace: string,
+  metrics: readonly MetricSpec[],
   nowMs: number,
-): Promise<MetricsNow | undefined> {
-  const metrics = namedBy(autoscaler);
-  if (source === undefined || metrics.length === 0) return undefined;
-  const { namespace: name = '' } = autoscaler.metadata ?? {};
-  const namespace: readonly Matcher[] = [
-    { label: 'namespace', operator: '=', value: name },
-    { label: NAMESPACE_UID, operator: '=', value: uidOfNamespace(view, name) },
+): Promise<MetricsNow> {
+  const asked = metrics.flatMap((spec) => {
+    const metric = (spec.pods ?? spec.external)?.metric;
+    return metric === undefined ? [] : [{ key: metricKey(spec), metric }];
+  });
+  if (source === undefined || asked.length === 0) return new Map();
+  const inside: readonly Matcher[] = [
+    { label: 'namespace', operator: '=', value: namespace },
+    { label: NAMESPACE_UID, operator: '=', value: uidOfNamespace(view, namespace) },
   ];
   const { series } = await source.answer(
-    metrics.map((metric) => questionOf(metric, namespace, nowMs)),
+    asked.map(({ metric }) => questionOf(metric, inside, nowMs)),
   );
-  const now = new Map<string, MetricNow>();
-  metrics.forEach((metric, at) => {
-    const pods = new Map<string, number>();
-    let sum = 0;
-    let count = 0;
-    for (const { labels, values } of series[at] ?? []) {
-      const [value = NO_VALUE] = values;
-      if (value === NO_VALUE || !Number.isFinite(value)) continue;
-      const pod = labelValue(labels, 'pod');
-      pods.set(pod, (pods.get(pod) ?? 0) + value);
-      sum += value;
-      count++;
-    }
-    if (count > 0) now.set(metricKey(metric), { pods, sum });
+  const read = asked.flatMap(({ key }, at) => {
+    const values = (series[at] ?? []).flatMap(({ labels, values: [value = NO_VALUE] }) =>
+      value === NO_VALUE || !Number.isFinite(value)
+        ? []
+        : [[labelValue(labels, 'pod'), value] as const],
+    );
+    return values.length === 0 ? [] : [[key, summedUp(values)] as const];
   });
-  return now;
+  return new Map(read);
 }

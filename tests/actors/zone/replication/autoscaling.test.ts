@@ -9,11 +9,13 @@ import type {
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { UsageCollection } from '../../../../actors/objects/node-usage.ts';
 import { uidOfNamespace } from '../../../../actors/objects/namespace-uid.ts';
+import type { AskService } from '../../../../actors/objects/services/service-client.ts';
 import type { LeafQuestion, LeafSeries, LeafSource } from '../../../../actors/series/leaf.ts';
 import type { Target } from '../../../../actors/zone/replication/autoscaling/replica-proposal.ts';
 import { proposeReplicas } from '../../../../actors/zone/replication/autoscaling/replica-proposal.ts';
 import { paceOf } from '../../../../actors/zone/replication/autoscaling/scaling-pace.ts';
 import type { Wish } from '../../../../actors/zone/replication/autoscaling/scaling-pace.ts';
+import { ok } from '../../../../runtime/index.ts';
 import { createCluster, testDeployment } from './cluster.ts';
 import type { Cluster } from './cluster.ts';
 
@@ -273,13 +275,33 @@ describe('replication/autoscaling', () => {
     const said = (cluster: Cluster): readonly string[] =>
       (statusOf(cluster)?.conditions ?? []).map((one) => `${one.type}=${one.status} ${one.reason}`);
 
+    /** The server of an APIService for metrics. */
+    interface Server {
+      readonly group: string;
+      readonly version: string;
+      readonly answer: (pods: readonly Pod[]) => readonly [status: number, body: unknown];
+    }
+    const EXTERNAL = { group: 'external.metrics.k8s.io', version: 'v1beta1' };
+    const CUSTOM = { group: 'custom.metrics.k8s.io', version: 'v1beta2' };
+    const QUEUE = {
+      metric: { name: 'queue' },
+      target: { type: 'AverageValue', averageValue: '1' },
+    };
+
     /** A zone whose pods share this load, in thousandths of processors. */
     async function busyZone(
       spec: Partial<HorizontalPodAutoscalerSpec> = {},
       series?: (pods: readonly Pod[]) => readonly LeafSeries[],
+      server?: Server,
     ) {
       const load = { millis: 100 };
       const asked: LeafQuestion[] = [];
+      const paths: string[] = [];
+      const ask: AskService = async ({ path }) => {
+        paths.push(path);
+        const [status, answer] = server!.answer(cluster.readyPods());
+        return ok({ status, headers: {}, body: Buffer.from(JSON.stringify(answer)) });
+      };
       const usage: UsageCollection = {
         of: (nodes) => {
           const pods = cluster.readyPods();
@@ -299,12 +321,21 @@ describe('replication/autoscaling', () => {
       };
       const cluster: Cluster = await createCluster(1, ['one', 'two', 'three'], {
         usage,
+        ask,
         ...(source && { series: source as unknown as LeafSource }),
       });
+      if (server !== undefined) {
+        const { group, version } = server;
+        const service = { namespace: 'default', name: 'adapter' };
+        await cluster.create('APIService', {
+          metadata: { name: `${version}.${group}`, uid: 'server' },
+          spec: { group, version, service, groupPriorityMinimum: 100, versionPriority: 100 },
+        });
+      }
       await cluster.create('Deployment', testDeployment('web', 2));
       await cluster.until('its pods run', () => cluster.readyPods().length === 2, 5_000);
       await cluster.create('HorizontalPodAutoscaler', testAutoscaler(spec));
-      return { cluster, load, asked };
+      return { cluster, load, asked, paths };
     }
 
     it('grows with the load within seconds, and shrinks when it was low for five minutes', async () => {
@@ -397,6 +428,91 @@ describe('replication/autoscaling', () => {
       await cluster.until('a first look', () => said(cluster).length > 1, MINUTE_MS);
       assert.equal(said(cluster)[1], 'ScalingActive=False FailedGetPodsMetric');
       assert.equal(sizeOf(cluster), 2);
+    });
+
+    it('asks the server that has taken the API of a metric, before what pods export', async () => {
+      const metric = { name: 'sent|a', selector: { matchLabels: { to: 'b' } } };
+      const source = { metric, target: { type: 'AverageValue', averageValue: '2500m' } };
+      const about = (apiVersion: string, kind: string) => ({
+        type: 'Object',
+        object: { ...source, describedObject: { apiVersion, kind, name: 'x' } },
+      });
+      const answer: Server['answer'] = (pods) => {
+        const value = `${10_000 / pods.length}m`;
+        return [200, { items: pods.map(({ metadata }) => ({ describedObject: metadata, value })) }];
+      };
+      const labels = 'metricLabelSelector=to%3Db';
+      for (const [wish, api, path] of [
+        [{ type: 'External', external: source }, EXTERNAL, 'sent%7Ca?labelSelector=to%3Db'],
+        [
+          { type: 'Pods', pods: source },
+          CUSTOM,
+          `pods/*/sent%7Ca?labelSelector=app%3Dweb&${labels}`,
+        ],
+        [about('apps/v1', 'Deployment'), CUSTOM, `deployments.apps/x/sent%7Ca?${labels}`],
+        [
+          about('v1', 'Service'),
+          { ...CUSTOM, version: 'v1beta1' },
+          `services/x/sent%7Ca?${labels}`,
+        ],
+        [about('v1', 'Namespace'), CUSTOM, `metrics/sent%7Ca?${labels}`],
+      ] as const) {
+        const server = { ...api, answer };
+        const { cluster, asked, paths } = await busyZone({ metrics: [wish] }, () => [], server);
+        await cluster.until('four pods', () => sizeOf(cluster) === 4, MINUTE_MS);
+        assert.equal(paths[0], `/apis/${api.group}/${api.version}/namespaces/default/${path}`);
+        assert.equal(statusOf(cluster)?.currentMetrics?.[0]?.type, wish.type);
+        assert.deepEqual(asked, []);
+      }
+    });
+
+    it('says why such a server gave no value, and goes by what pods export if they do', async () => {
+      let answer: ReturnType<Server['answer']> = [503, ''];
+      let exported: readonly LeafSeries[] = [];
+      const { cluster } = await busyZone(
+        { metrics: [{ type: 'External', external: QUEUE }] },
+        () => exported,
+        { ...EXTERNAL, answer: () => answer },
+      );
+      for (const [told, why] of [
+        [[500, { message: 'the queue is away' }], 'the queue is away'],
+        [[404, null], 'it answers 404'],
+        [[200, { items: [] }], 'no metrics returned'],
+        [[200, { items: [{ value: '9' }, { value: 'many' }, null] }], 'a value is no quantity'],
+      ] as const) {
+        answer = told;
+        await cluster.run(MINUTE_MS);
+        const { message } = statusOf(cluster)!.conditions![1]!;
+        assert.ok(message?.endsWith(`from external metrics API: ${why}`), message);
+        assert.equal(sizeOf(cluster), 2);
+      }
+      exported = [{ labels: [], values: Float64Array.of(3) }];
+      await cluster.until('three pods', () => sizeOf(cluster) === 3, MINUTE_MS);
+      exported = [{ labels: [], values: Float64Array.of(Number.MAX_VALUE) }];
+      await cluster.until('as many as may be', () => sizeOf(cluster) === 6, MINUTE_MS);
+    });
+
+    it('comes back from zero, unless somebody else has set that size', async () => {
+      for (const target of [QUEUE.target, { type: 'Value', value: '1' }]) {
+        let value = '0';
+        const { cluster } = await busyZone(
+          { minReplicas: 0, metrics: [{ type: 'External', external: { ...QUEUE, target } }] },
+          undefined,
+          { ...EXTERNAL, answer: () => [200, { items: [{ value }] }] },
+        );
+        await cluster.until('no pods', () => sizeOf(cluster) === 0, 6 * MINUTE_MS);
+        await cluster.run(MINUTE_MS);
+        assert.ok(said(cluster).includes('ScaledToZero=True ScaledToZero'));
+        value = '1';
+        await cluster.until('one pod', () => sizeOf(cluster) === 1, MINUTE_MS);
+        await cluster.change('Deployment', 'web', (object) => ({
+          ...object,
+          spec: { ...object.spec!, replicas: 0 },
+        }));
+        await cluster.run(MINUTE_MS);
+        assert.equal(said(cluster)[1], 'ScalingActive=False ScalingDisabled');
+        assert.equal(sizeOf(cluster), 0);
+      }
     });
 
     it('keeps to its bounds, rests when its target is at zero, and misses a target that is not there', async () => {

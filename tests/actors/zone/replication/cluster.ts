@@ -7,6 +7,7 @@ import { replicationDuties } from '../../../../actors/zone/replication/replicati
 import { nodeLifecycleActor } from '../../../../actors/zone/replication/node-lifecycle/node-lifecycle-actor.ts';
 import { schedulingDuties } from '../../../../actors/zone/scheduling/scheduler-actor.ts';
 import type { UsageCollection } from '../../../../actors/objects/node-usage.ts';
+import type { AskService } from '../../../../actors/objects/services/service-client.ts';
 import type { LeafSource } from '../../../../actors/series/leaf.ts';
 import type { KindId, ObjectTypes } from '../../../../actors/kinds/kinds.ts';
 import { isPodActive, isPodReady } from '../../../../actors/kinds/pod/pod-status.ts';
@@ -94,6 +95,8 @@ export interface ClusterOptions extends KubeletOptions {
   /** What nodes and pods use; by default nobody knows. */
   readonly usage?: UsageCollection;
   readonly series?: LeafSource;
+  /** Answers for the servers of APIServices. */
+  readonly ask?: AskService;
   readonly sparesForeignNodes?: boolean;
   /** Further duties of each peer. */
   readonly duties?: (peer: ZonePeer) => readonly DutyDefinition[];
@@ -127,7 +130,7 @@ export async function createCluster(
         options.usage ?? NO_USAGE,
         () => AUTHORITY,
         () => true,
-        () => options.series,
+        { series: () => options.series, ...(options.ask && { ask: options.ask }) },
       ),
       ...schedulingDuties(store, objects, mesh),
       ...(options.duties?.(peer) ?? []),

@@ -1,0 +1,127 @@
+// Reads the metrics that an autoscaler names from users' servers, such as KEDA's or Prometheus' adapter.
+
+import type { MetricSpec, ObjectMetricSource } from 'kubernetes-types/autoscaling/v2.d.ts';
+import { formatSelector, selectorOf } from '../../../kinds/values/label-selectors.ts';
+import type { Selector } from '../../../kinds/values/label-selectors.ts';
+import { parseQuantity } from '../../../kinds/values/quantity.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import { discoveryPath, questionToServer } from '../../../objects/services/extension-server.ts';
+import type { AskService, ServiceAnswer } from '../../../objects/services/service-client.ts';
+import { metricKey, summedUp } from './metrics-now.ts';
+import type { MetricNow, MetricsNow } from './metrics-now.ts';
+
+/** Less than the time between two looks. Such servers ask others in their turn. */
+const ANSWER_MS = 10_000;
+const SHOWN_LETTERS = 300;
+
+/** The APIServices that may serve each API, the preferred one first. Their answers have the same fields. */
+const API_SERVICES = {
+  custom: ['v1beta2.custom.metrics.k8s.io', 'v1beta1.custom.metrics.k8s.io'],
+  external: ['v1beta1.external.metrics.k8s.io'],
+};
+
+export interface Asker {
+  readonly view: ObjectView;
+  readonly ask: AskService;
+  /** Of the autoscaler. Nothing of others is asked for. */
+  readonly namespace: string;
+  /** Chooses the pods of its target. */
+  readonly selector: Selector;
+}
+
+interface Place {
+  readonly api: keyof typeof API_SERVICES;
+  /** The path after the namespace, or why there is none. */
+  readonly steps: readonly string[] | string;
+  readonly query: Readonly<Record<string, Selector | undefined>>;
+}
+
+function stepsTo(view: ObjectView, { describedObject, metric }: ObjectMetricSource) {
+  const { apiVersion = '', kind, name } = describedObject;
+  const id = view.kinds().ofReference(apiVersion, kind);
+  if (id === 'Namespace') return ['metrics', metric.name];
+  const names = id && view.kinds().stored(id)?.names;
+  if (names === undefined) return `no matches for kind "${kind}" in version "${apiVersion}"`;
+  return [names.group === '' ? names.plural : `${names.plural}.${names.group}`, name, metric.name];
+}
+
+/** Undefined for CPU and memory, which peers measure. */
+function placeOf({ view, selector }: Asker, spec: MetricSpec): Place | undefined {
+  const { pods, object, external } = spec;
+  const metric = (pods ?? object ?? external)?.metric;
+  if (metric === undefined) return undefined;
+  const labels = selectorOf(metric.selector);
+  if (external !== undefined) {
+    return { api: 'external', steps: [metric.name], query: { labelSelector: labels } };
+  }
+  if (object !== undefined) {
+    return { api: 'custom', steps: stepsTo(view, object), query: { metricLabelSelector: labels } };
+  }
+  const query = { labelSelector: selector, metricLabelSelector: labels };
+  return { api: 'custom', steps: ['pods', '*', metric.name], query };
+}
+
+function queryText(query: Place['query']): string {
+  const given = Object.entries(query).flatMap(([name, selector = []]) =>
+    selector.length === 0 ? [] : [`${name}=${encodeURIComponent(formatSelector(selector))}`],
+  );
+  return given.length === 0 ? '' : `?${given.join('&')}`;
+}
+
+function parsed(body: Buffer): { readonly items?: unknown; readonly message?: unknown } {
+  try {
+    return Object(JSON.parse(body.toString()));
+  } catch {
+    return {};
+  }
+}
+
+interface Item {
+  readonly value?: unknown;
+  readonly describedObject?: { readonly name?: unknown } | null;
+}
+
+/** One item that cannot be read spoils all: a sum without it would shrink the target. */
+function valuesIn({ status, body }: ServiceAnswer): MetricNow | string {
+  const { items, message } = parsed(body);
+  if (status !== 200) {
+    return typeof message === 'string' ? message.slice(0, SHOWN_LETTERS) : `it answers ${status}`;
+  }
+  if (!Array.isArray(items) || items.length === 0) return 'no metrics returned';
+  const values = items.map((item: unknown) => {
+    const { value, describedObject } = Object(item) as Item;
+    const name = describedObject?.name;
+    const isAmount = typeof value === 'string' || typeof value === 'number';
+    const nanos = isAmount ? parseQuantity(String(value))?.nanos : undefined;
+    return [typeof name === 'string' ? name : '', Number(nanos) / 1e9] as const;
+  });
+  const now = summedUp(values);
+  return Number.isFinite(now.sum) ? now : 'a value is no quantity';
+}
+
+/** Undefined when no server has taken the API. */
+async function readFromServer(asker: Asker, { api, steps, query }: Place) {
+  const { view, ask, namespace } = asker;
+  const [server] = API_SERVICES[api].flatMap((name) => view.get('APIService', '', name) ?? []);
+  if (server === undefined) return undefined;
+  if (typeof steps === 'string') return steps;
+  const inside = ['namespaces', namespace, ...steps].map(encodeURIComponent).join('/');
+  const path = `${discoveryPath(server)}/${inside}${queryText(query)}`;
+  const question = questionToServer(view, server, path, ANSWER_MS);
+  if (question === undefined) return undefined;
+  const answer = await ask(question);
+  const now = answer.ok ? valuesIn(answer.value) : answer.error.message;
+  return typeof now === 'string' ? `unable to fetch metrics from ${api} metrics API: ${now}` : now;
+}
+
+export async function readFromServers(
+  asker: Asker,
+  metrics: readonly MetricSpec[],
+): Promise<MetricsNow> {
+  const read = metrics.map(async (metric) => {
+    const place = placeOf(asker, metric);
+    const now = place && (await readFromServer(asker, place));
+    return now === undefined ? [] : [[metricKey(metric), now] as const];
+  });
+  return new Map((await Promise.all(read)).flat());
+}
