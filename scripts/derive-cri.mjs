@@ -21,7 +21,7 @@ const UNUSED = new Set(
 );
 /** Fields that nothing here needs, of messages that are. */
 const UNUSED_FIELDS = new Set(
-  'LinuxSandboxSecurityContext.seccomp_profile_path LinuxContainerSecurityContext.seccomp_profile_path LinuxContainerSecurityContext.apparmor_profile PullImageRequest.sandbox_config Mount.image Mount.image_sub_path Mount.mount_options Mount.recursive_read_only'.split(
+  'LinuxSandboxSecurityContext.seccomp_profile_path LinuxContainerSecurityContext.seccomp_profile_path LinuxContainerSecurityContext.apparmor_profile PullImageRequest.sandbox_config Mount.mount_options Mount.recursive_read_only'.split(
     ' ',
   ),
 );

@@ -43,13 +43,16 @@ const ISCSI: Effects = {
 export const STORAGE_EFFECTS: EffectTable = {
   'core.v1.Volume': {
     'node/containers':
-      'configMap csi downwardAPI emptyDir ephemeral hostPath iscsi name nfs persistentVolumeClaim projected secret',
-    nobody: { ...FOREIGN_TYPES, gitRepo: NOT_MOUNTED, image: NOT_MOUNTED },
+      'configMap csi downwardAPI emptyDir ephemeral hostPath image iscsi name nfs persistentVolumeClaim projected secret',
+    nobody: { ...FOREIGN_TYPES, gitRepo: NOT_MOUNTED },
   },
   'core.v1.VolumeMount': {
     'node/containers':
       'mountPath mountPropagation name readOnly recursiveReadOnly subPath subPathExpr',
     nobody: { bindMountOptions: { instead: 'volumes are mounted without them' } },
+  },
+  'core.v1.ImageVolumeSource': {
+    'node/containers': 'pullPolicy reference',
   },
   'core.v1.VolumeDevice': {
     'node/containers': 'devicePath name',

@@ -10,6 +10,7 @@ import type {
 } from 'kubernetes-types/core/v1.d.ts';
 import { pullPolicyOf } from '../values/image-reference.ts';
 import { setClaimDefaults } from '../core/persistent-volume-claim.ts';
+import { imageSourceOf } from './pod-images.ts';
 import { setSourceDefaults } from './volume-source-defaults.ts';
 
 /** 0644, the mode of files made from objects. */
@@ -79,6 +80,8 @@ function setVolumeDefaults(volume: Volume): void {
   if (volume.secret !== undefined) volume.secret.defaultMode ??= FILE_MODE;
   if (volume.configMap !== undefined) volume.configMap.defaultMode ??= FILE_MODE;
   setSourceDefaults(volume);
+  const image = imageSourceOf(volume);
+  if (image !== undefined) image.pullPolicy ||= pullPolicyOf(image.reference ?? '');
   const claim = volume.ephemeral?.volumeClaimTemplate;
   if (claim !== undefined) setClaimDefaults((claim.spec ??= {}));
   if (volume.downwardAPI !== undefined) {

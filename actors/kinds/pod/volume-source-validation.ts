@@ -16,10 +16,11 @@ import { labelProblems } from '../rules/name-rules.ts';
 import { parseQuantity } from '../values/quantity.ts';
 import { schemaFields } from '../schema/schema.ts';
 import { validateDescending, validateNoBacksteps } from './path-validation.ts';
+import type { ImageVolumeSource } from './pod-images.ts';
 import { driverNameProblems } from '../storage/driver-name.ts';
 
 type Errors = readonly FieldError[];
-type Sources = Volume & PersistentVolumeSpec;
+type Sources = Volume & PersistentVolumeSpec & { image?: ImageVolumeSource };
 type Rules = {
   readonly [S in keyof Sources]?: (source: NonNullable<Sources[S]>, path: string) => Errors;
 };
@@ -61,6 +62,10 @@ const RULES: Rules = {
   hostPath: ({ path: place, type }, path) => [
     ...validateNoBacksteps(`${path}.path`, place),
     ...oneOf(`${path}.type`, type, HOST_PATH_TYPES),
+  ],
+  image: ({ reference = '', pullPolicy }, path) => [
+    ...(reference === '' ? [required(`${path}.reference`)] : []),
+    ...oneOf(`${path}.pullPolicy`, pullPolicy, ['Always', 'IfNotPresent', 'Never']),
   ],
   iscsi: validateIscsi,
   local: ({ path: place }, path) => validateNoBacksteps(`${path}.path`, place),

@@ -34,7 +34,11 @@ export const IMAGE_PACKAGES = [
 const LAYERS = {
   busybox: writeBusybox,
   tools: writeTools,
-  kitten: (root, home) => cpSync(join(home, 'kitten/html'), root, { recursive: true }),
+  kitten: (root, home) => {
+    cpSync(join(home, 'kitten/html'), root, { recursive: true });
+    // The case of image volumes looks for the system that the original is built on.
+    write(root, 'etc/os-release', 'NAME="In place of Alpine Linux"\n');
+  },
   nautilus: (root, home) => cpSync(join(home, 'nautilus/html'), root, { recursive: true }),
   page: (root) => write(root, 'usr/share/nginx/html/index.html', '<h1>It works</h1>\n'),
   setuid: (root, home) => {

@@ -5,6 +5,7 @@ import type {
   ContainerConfig,
   ContainerResources,
   ContainerSecurity,
+  ImageMount,
   Mount,
 } from '../driver/container-config.ts';
 import type { PodConfig } from '../driver/pod-config.ts';
@@ -62,15 +63,17 @@ export function containerRequest(
       key,
       value: Buffer.from(value),
     })),
-    mounts: mounts
-      .filter(({ isDevice }) => isDevice !== true)
-      .map((mount) => ({
-        ...requestedMount(mount),
-        selinuxRelabel: machine.hasSelinux && mount.isOwned === true,
-        // Maps the owners of the files, so that root in the pod can read and write what belongs to root on the machine.
-        uidMappings: ids,
-        gidMappings: ids,
-      })),
+    mounts: [
+      ...mounts
+        .filter(({ isDevice }) => isDevice !== true)
+        .map((mount) => ({
+          ...requestedMount(mount),
+          selinuxRelabel: machine.hasSelinux && mount.isOwned === true,
+          // Maps the owners of the files, so that root in the pod can read and write what belongs to root on the machine.
+          ...(mount.keepsOwners !== true && { uidMappings: ids, gidMappings: ids }),
+        })),
+      ...(config.imageMounts ?? []).map(requestedImage),
+    ],
     devices: mounts
       .filter(({ isDevice }) => isDevice === true)
       .map(({ hostPath, containerPath, isReadOnly }) => ({
@@ -124,6 +127,13 @@ const requestedMount = ({ hostPath, containerPath, isReadOnly, propagation = 'no
   containerPath,
   readonly: isReadOnly,
   propagation: PROPAGATION[propagation],
+});
+
+const requestedImage = ({ image, imageName, subPath, containerPath }: ImageMount) => ({
+  image: { image, userSpecifiedImage: imageName },
+  imageSubPath: subPath,
+  containerPath,
+  readonly: true,
 });
 
 const READ_ONLY = ['/proc/bus', '/proc/fs', '/proc/irq', '/proc/sys', '/proc/sysrq-trigger'];

@@ -1,4 +1,4 @@
-// The client for containerd's own API, on the same socket as CRI: what images consist of, and their names.
+// The client for containerd's own API, on the same socket as CRI: what images consist of, their names, and snapshots.
 
 import { Client, credentials, Metadata, status } from '@grpc/grpc-js';
 import type { ServiceError } from '@grpc/grpc-js';
@@ -14,9 +14,11 @@ const MESSAGE_BYTES = 16 * 1024 * 1024;
 const NAMESPACE = 'k8s.io';
 
 const text = (id: number) => ({ type: 'string', id });
+const texts = (id: number) => ({ rule: 'repeated', ...text(id) });
+const labels = (id: number) => ({ keyType: 'string', ...text(id) }) as protobuf.IMapField;
 const number = (id: number) => ({ type: 'int64', id });
 
-/** The parts of containerd.services.content.v1 and images.v1 that are used here. */
+/** The parts of containerd.services.content.v1, images.v1 and snapshots.v1 that are used here. */
 const root = protobuf.Root.fromJSON({
   nested: {
     Empty: { fields: {} },
@@ -31,13 +33,18 @@ const root = protobuf.Root.fromJSON({
     Image: {
       fields: {
         name: text(1),
-        labels: { keyType: 'string', type: 'string', id: 2 } as protobuf.IMapField,
+        labels: labels(2),
         target: { type: 'Descriptor', id: 3 },
       },
     },
-    Mask: { fields: { paths: { rule: 'repeated', type: 'string', id: 1 } } },
+    Mask: { fields: { paths: texts(1) } },
     ImageAnswer: { fields: { image: { type: 'Image', id: 1 } } },
     Change: { fields: { image: { type: 'Image', id: 1 }, updateMask: { type: 'Mask', id: 2 } } },
+    Snapshot: {
+      fields: { snapshotter: text(1), key: text(2), parent: text(3), labels: labels(4) },
+    },
+    Mount: { fields: { type: text(1), source: text(2), options: texts(4) } },
+    Mounts: { fields: { mounts: { rule: 'repeated', type: 'Mount', id: 1 } } },
   },
 });
 
@@ -48,6 +55,9 @@ const CALLS = {
   createImage: ['images.v1.Images/Create', 'ImageAnswer', 'ImageAnswer'],
   updateImage: ['images.v1.Images/Update', 'Change', 'ImageAnswer'],
   deleteImage: ['images.v1.Images/Delete', 'ByName', 'Empty'],
+  view: ['snapshots.v1.Snapshots/View', 'Snapshot', 'Mounts'],
+  mounts: ['snapshots.v1.Snapshots/Mounts', 'Snapshot', 'Mounts'],
+  removeSnapshot: ['snapshots.v1.Snapshots/Remove', 'Snapshot', 'Empty'],
 } as const;
 
 export interface NamedImage {

@@ -19,6 +19,7 @@ import type { EngineFollower } from './engine-follower.ts';
 import { readEngineMachine } from './engine-machine.ts';
 import { createEngineStreams } from './engine-streams.ts';
 import { createEngineTable } from './engine-table.ts';
+import { createImageViews } from './image-views.ts';
 import { keepLogsShort } from './log-rotation.ts';
 import { createPodContainers, idsOf, notHere } from './pod-containers.ts';
 import { createPodFences } from './pod-fences.ts';
@@ -33,7 +34,7 @@ export interface CriDriverOptions {
   readonly socket: string;
   /** Marks the pods of this peer in the engine: the same after each restart, and different for every peer. */
   readonly owner: string;
-  /** The directory for logs, which the engine writes, and for deadlines. */
+  /** The directory for logs, which the engine writes, for deadlines and for image volumes. */
   readonly directory: string;
   /** The address of pods that share the machine's network. Default 127.0.0.1. */
   readonly nodeAddress?: string;
@@ -64,7 +65,13 @@ export function createCriContainerDriver(options: CriDriverOptions): ContainerDr
   const logs = join(directory, 'logs');
   const letGo = (name: LogName): LetGo => letGoTo(options.logInbox, logNameText(name));
   const machine = readEngineMachine();
-  const part = { client, table, fences, owner, logs, letGo, groups, machine };
+  const views = createImageViews({
+    client,
+    containerd,
+    owner,
+    directory: join(directory, 'views'),
+  });
+  const part = { client, table, fences, owner, logs, letGo, groups, views, machine };
   const sandboxes = createPodSandboxes(part);
   const containers = createPodContainers(part);
   const streams = createEngineStreams(client);
@@ -79,6 +86,10 @@ export function createCriContainerDriver(options: CriDriverOptions): ContainerDr
     open: async () => {
       const seen = await table.refresh();
       if (!seen.ok) return seen;
+      // Nobody will stop a pod that the engine has forgotten. What fails now is tried at the next start.
+      for (const uid of await views.pods()) {
+        if (table.sandboxes.of(uid).length === 0) await views.close(uid);
+      }
       follower ??= followEngine(client, table, log);
       const { logFileBytes = LOG_FILE_BYTES, logFiles = LOG_FILES } = options;
       const limits = { logFileBytes, logFiles, logLookMs: options.logLookMs ?? LOG_LOOK_MS };

@@ -5,6 +5,7 @@ import type { CriClient } from './cri-client.ts';
 import type { LogName } from '../../../objects/logs/log-inbox.ts';
 import type { LetGo } from '../../../objects/logs/rotated-files.ts';
 import type { EngineTable } from './engine-table.ts';
+import type { ImageViews } from './image-views.ts';
 import type { PodFences } from './pod-fences.ts';
 import type { PodGroups } from './pod-groups.ts';
 
@@ -19,5 +20,6 @@ export interface EnginePart {
   /** What happens to the files of a log that is no longer needed. */
   readonly letGo: (log: LogName) => LetGo;
   readonly groups: PodGroups;
+  readonly views: ImageViews;
   readonly machine: EngineMachine;
 }

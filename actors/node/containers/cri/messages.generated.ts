@@ -60,7 +60,7 @@ export const CRI_MESSAGES = {
   ListPodSandboxRequest: {"fields":{"filter":{"type":"PodSandboxFilter","id":1}}},
   ListPodSandboxResponse: {"fields":{"items":{"type":"PodSandbox","id":1,"rule":"repeated"}}},
   MemoryUsage: {"fields":{"timestamp":{"type":"int64","id":1},"workingSetBytes":{"type":"UInt64Value","id":2},"availableBytes":{"type":"UInt64Value","id":3},"usageBytes":{"type":"UInt64Value","id":4},"rssBytes":{"type":"UInt64Value","id":5},"pageFaults":{"type":"UInt64Value","id":6},"majorPageFaults":{"type":"UInt64Value","id":7}}},
-  Mount: {"fields":{"containerPath":{"type":"string","id":1},"hostPath":{"type":"string","id":2},"readonly":{"type":"bool","id":3},"selinuxRelabel":{"type":"bool","id":4},"propagation":{"type":"MountPropagation","id":5},"uidMappings":{"type":"IDMapping","id":6,"rule":"repeated"},"gidMappings":{"type":"IDMapping","id":7,"rule":"repeated"}}},
+  Mount: {"fields":{"containerPath":{"type":"string","id":1},"hostPath":{"type":"string","id":2},"readonly":{"type":"bool","id":3},"selinuxRelabel":{"type":"bool","id":4},"propagation":{"type":"MountPropagation","id":5},"uidMappings":{"type":"IDMapping","id":6,"rule":"repeated"},"gidMappings":{"type":"IDMapping","id":7,"rule":"repeated"},"image":{"type":"ImageSpec","id":9},"imageSubPath":{"type":"string","id":10}}},
   MountPropagation: {"values":{"PROPAGATION_PRIVATE":0,"PROPAGATION_HOST_TO_CONTAINER":1,"PROPAGATION_BIDIRECTIONAL":2}},
   Namespace: {"fields":{"options":{"type":"NamespaceOption","id":2}}},
   NamespaceMode: {"values":{"POD":0,"CONTAINER":1,"NODE":2,"TARGET":3}},
@@ -560,6 +560,8 @@ export interface Mount {
   readonly propagation: MountPropagation;
   readonly uidMappings: readonly IDMapping[];
   readonly gidMappings: readonly IDMapping[];
+  readonly image: ImageSpec | null;
+  readonly imageSubPath: string;
 }
 
 export type MountPropagation = 'PROPAGATION_PRIVATE' | 'PROPAGATION_HOST_TO_CONTAINER' | 'PROPAGATION_BIDIRECTIONAL';

@@ -16,6 +16,7 @@ import {
 import { askToStop } from './container-stop.ts';
 import type { EnginePart } from './engine-part.ts';
 import type { HeldContainer } from './engine-table.ts';
+import { withImagesMounted } from './image-mounts.ts';
 import { givesDevices } from './pod-demands.ts';
 import type { PodIds } from './pod-fences.ts';
 import { podLogDirectory, sandboxConfig } from './sandbox-config.ts';
@@ -33,7 +34,7 @@ export interface PodContainers {
 }
 
 export function createPodContainers(part: EnginePart): PodContainers {
-  const { client, table, fences, owner, logs, letGo, groups, machine } = part;
+  const { client, table, fences, owner, logs, letGo, groups, views, machine } = part;
   const starting = createSingleFlight<Result<void>>();
   const find = ({ podUid, name, attempt }: ContainerConfig): HeldContainer | undefined =>
     table
@@ -67,6 +68,8 @@ export function createPodContainers(part: EnginePart): PodContainers {
       if (held?.sandbox.state !== 'ready') return notHere(`pod ${podUid}`);
       const able = await givesDevices(client, config);
       if (!able.ok) return able;
+      const mounted = await withImagesMounted(client, views, config);
+      if (!mounted.ok) return mounted;
       const pod = held.sandbox.config;
       const logPath = join(podLogDirectory(logs, pod), logFile(name, attempt));
       mkdirSync(dirname(logPath), { recursive: true, mode: 0o755 });
@@ -74,7 +77,7 @@ export function createPodContainers(part: EnginePart): PodContainers {
       if (!group.ok) return group;
       const request = {
         podSandboxId: held.id,
-        config: containerRequest(config, pod, owner, machine),
+        config: containerRequest(mounted.value, pod, owner, machine),
         sandboxConfig: sandboxConfig(pod, {
           owner,
           logs,

@@ -28,7 +28,7 @@ export interface PodSandboxes {
 }
 
 export function createPodSandboxes(part: EnginePart): PodSandboxes {
-  const { client, table, fences, owner, logs, letGo, groups } = part;
+  const { client, table, fences, owner, logs, letGo, groups, views } = part;
   const running = createSingleFlight<Result<PodSandbox>>();
   const ending = createSingleFlight<Result<void>>();
   const newestOf = (uid: string): HeldSandbox | undefined => table.sandboxes.of(uid).at(-1);
@@ -99,7 +99,7 @@ export function createPodSandboxes(part: EnginePart): PodSandboxes {
       const seen = await table.look(status.id);
       if (!seen.ok) return seen;
     }
-    return ok(undefined);
+    return views.close(uid);
   };
   const discard = async (id: string): Promise<Result<unknown>> => {
     const removed = await client.call('RemovePodSandbox', { podSandboxId: id }, STOP_LIMIT_MS);

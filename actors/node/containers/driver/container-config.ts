@@ -9,8 +9,21 @@ export interface Mount {
   readonly isOwned?: boolean;
   /** Whether it is a block device, which the container gets as such. Only engines can do that. */
   readonly isDevice?: boolean;
+  /** Whether its files keep their owners in a pod with a user namespace, since they cannot be mapped. Default false. */
+  readonly keepsOwners?: boolean;
   /** Whether later mounts on one side appear on the other. Default `none`. */
   readonly propagation?: 'none' | 'to-container' | 'both';
+}
+
+/** The files of an image, or a part of them, that a container can read. */
+export interface ImageMount {
+  /** The image's id in the driver's image store. */
+  readonly image: string;
+  /** The name in the manifest. */
+  readonly imageName: string;
+  /** Relative, and without `..`; empty for the whole image. */
+  readonly subPath: string;
+  readonly containerPath: string;
 }
 
 /** Limits and weights in the units of control groups. */
@@ -81,6 +94,8 @@ export interface ContainerConfig {
   /** Whether it has a terminal. Default false. */
   readonly tty?: boolean;
   readonly mounts?: readonly Mount[];
+  /** Only for drivers that have images. */
+  readonly imageMounts?: readonly ImageMount[];
   /** Devices by their CDI names, such as `example.com/gpu=gpu-0`. Only engines know them. */
   readonly devices?: readonly string[];
   readonly resources?: ContainerResources;

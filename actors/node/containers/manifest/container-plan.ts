@@ -17,6 +17,8 @@ import { hasRuntimeClass, runtimeHandlerOf } from '../../../objects/runtime-hand
 import type { ContainerConfig, Mount } from '../driver/container-config.ts';
 import type { PodSandbox } from '../driver/container-driver.ts';
 import { containerCommand } from './container-environment.ts';
+import { imageMountsOf } from './container-images.ts';
+import type { VolumeImages } from './container-images.ts';
 import { podSharesOf, resourcesOf } from './container-resources.ts';
 import type { NodeMemory } from './container-resources.ts';
 import { podSecurityOf, securityOf } from './container-security.ts';
@@ -52,6 +54,8 @@ export interface ContainerParts {
   readonly mounts: readonly Mount[];
   /** Undefined when the driver runs programs of the machine. */
   readonly image: HeldImage | undefined;
+  /** Needed if it has image volumes. */
+  readonly volumeImages?: VolumeImages;
   /** The id of the instance whose processes it should see; undefined for normal containers. */
   readonly target: string | undefined;
 }
@@ -101,7 +105,7 @@ export function containerConfigOf(
   attempt: number,
   parts: ContainerParts,
 ): Result<ContainerConfig> {
-  const { node, sandbox, mounts, image, target, objects } = parts;
+  const { node, sandbox, mounts, image, volumeImages = new Map(), target, objects } = parts;
   const place = { nodeName: node.name, hostIP: node.hostIP, api: node.api, objects, sandbox };
   const command = containerCommand(pod, container, place);
   if (!command.ok) return command;
@@ -109,6 +113,8 @@ export function containerConfigOf(
   const { stopSignal } = (container.lifecycle ?? {}) as { readonly stopSignal?: string };
   const security = securityOf(pod, container, image);
   if (!security.ok) return security;
+  const imageMounts = imageMountsOf(pod, container, volumeImages, place);
+  if (!imageMounts.ok) return imageMounts;
   return ok({
     podUid: pod.metadata?.uid ?? '',
     name: container.name,
@@ -121,6 +127,7 @@ export function containerConfigOf(
     stdinOnce: container.stdinOnce ?? false,
     tty: container.tty ?? false,
     mounts,
+    ...(imageMounts.value.length === 0 ? {} : { imageMounts: imageMounts.value }),
     resources: resourcesOf(pod, container, node),
     security: security.value,
     ...(stopSignal === undefined ? {} : { stopSignal }),

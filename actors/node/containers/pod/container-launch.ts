@@ -6,6 +6,7 @@ import type { Result } from '../../../../runtime/index.ts';
 import { programOf } from '../driver/container-config.ts';
 import type { ContainerConfig } from '../driver/container-config.ts';
 import type { ContainerDriver, ContainerStatus } from '../driver/container-driver.ts';
+import { volumeImagesOf } from '../manifest/container-images.ts';
 import { containerConfigOf } from '../manifest/container-plan.ts';
 import type { ContainerAction } from './container-steps.ts';
 import type { PodEvent } from './pod-events.ts';
@@ -25,6 +26,11 @@ export async function launchContainer(state: Launching, action: Start): Promise<
     reason,
     message,
   });
+  const [wanted] = volumeImagesOf(state.pod, specOf(state.pod, name));
+  if (driver.images === undefined && wanted !== undefined) {
+    const why = `volume "${wanted.volume}" is an image, and this pod runs as processes, which have none: run it on a machine with containerd or CRI-O`;
+    return refuse('CreateContainerError', why);
+  }
   const config = await configOf(state, action);
   if (!config.ok) return refuse('CreateContainerConfigError', config.error.message);
   const { value } = config;
@@ -55,7 +61,7 @@ async function launch(
 
 async function configOf(
   state: Launching,
-  { name, attempt, image }: Start,
+  { name, attempt, image, volumeImages }: Start,
 ): Promise<Result<ContainerConfig>> {
   const { pod, life, node, objects, volumes, devices } = state;
   const spec = specOf(pod, name);
@@ -79,6 +85,7 @@ async function configOf(
     sandbox,
     mounts: [...mounts.value, ...managed.value],
     image,
+    volumeImages,
     target: target?.run.type === 'running' ? target.run.id : undefined,
   });
   const names = devices?.namesFor(pod, spec) ?? [];

@@ -3,8 +3,9 @@
 import { unreachable } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { HeldImage } from '../../../objects/images/image-store.ts';
+import type { VolumeImages, WantedImage } from '../manifest/container-images.ts';
 import { stopped, waiting } from './pod-events.ts';
-import { graceMsOf, isStarted, specOf } from './pod-life.ts';
+import { awaitedImage, graceMsOf, isStarted, specOf } from './pod-life.ts';
 import type { ContainerLife, HookKind, RunningContainer, StopOrder } from './pod-life.ts';
 import { look } from './probe-state.ts';
 import type { ProbeKind } from './probe-state.ts';
@@ -13,14 +14,15 @@ import { isRestarted } from './restart-rules.ts';
 
 /** The next action for a container. */
 export type ContainerAction =
-  | { readonly type: 'find-image'; readonly name: string }
-  | { readonly type: 'pull-image'; readonly name: string }
+  | { readonly type: 'find-image'; readonly name: string; readonly wanted: WantedImage }
+  | { readonly type: 'pull-image'; readonly name: string; readonly wanted: WantedImage }
   | {
       readonly type: 'start';
       readonly name: string;
       readonly attempt: number;
       /** Undefined when the driver uses no images. */
       readonly image: HeldImage | undefined;
+      readonly volumeImages: VolumeImages;
     }
   | {
       readonly type: 'run-hook';
@@ -72,10 +74,10 @@ export function stepContainer(
         ? keep(container)
         : {
             container: { ...container, run: { ...run, isAsked: true } },
-            actions: [{ type: 'pull-image', name }],
+            actions: [{ type: 'pull-image', name, wanted: awaitedImage(pod, container) }],
           };
     case 'found':
-      return start(container, run.image);
+      return run.image === undefined ? find(pod, container) : start(container, run.image);
     case 'refused':
       return stepRefused(pod, container, hasImages, nowMs);
     case 'running':
@@ -105,31 +107,34 @@ export function waitToRestart({ run, backoffMs }: ContainerLife, nowMs: number):
 }
 
 function begin(pod: Stored<'Pod'>, container: ContainerLife, hasImages: boolean): Step {
-  const { name, run, last } = container;
+  const { run, last } = container;
   const isRestart = run.type === 'exited';
   const next: ContainerLife = {
     ...container,
     last: isRestart ? { id: run.id, exit: run.exit } : last,
+    volumeImages: undefined,
     probes: {},
   };
   const removal: readonly ContainerAction[] =
     isRestart && last !== undefined ? [{ type: 'remove', id: last.id }] : [];
-  if (!hasImages) {
-    const started = start(next, undefined);
-    return { ...started, actions: [...started.actions, ...removal] };
-  }
+  const step = hasImages ? find(pod, next) : start(next, undefined);
+  return { ...step, actions: [...step.actions, ...removal] };
+}
+
+function find(pod: Stored<'Pod'>, container: ContainerLife): Step {
+  const { name } = container;
   return {
-    container: { ...next, run: { type: 'finding', image: specOf(pod, name)?.image ?? '' } },
-    actions: [{ type: 'find-image', name }, ...removal],
+    container: { ...container, run: { type: 'finding', image: specOf(pod, name)?.image ?? '' } },
+    actions: [{ type: 'find-image', name, wanted: awaitedImage(pod, container) }],
   };
 }
 
 function start(container: ContainerLife, image: HeldImage | undefined): Step {
-  const { name } = container;
+  const { name, volumeImages = new Map() } = container;
   const attempt = container.attempt + 1;
   return {
     container: { ...container, attempt, run: { type: 'starting' } },
-    actions: [{ type: 'start', name, attempt, image }],
+    actions: [{ type: 'start', name, attempt, image, volumeImages }],
   };
 }
 
@@ -152,7 +157,7 @@ function stepRefused(
   if (reason !== 'ErrImagePull') return { ...keep(container), wakeInMs: leftMs };
   const shownMs = Math.min(atMs + PULL_PROBLEM_MS - nowMs, PULL_PROBLEM_MS);
   if (shownMs > 0) return { ...keep(container), wakeInMs: Math.min(leftMs, shownMs) };
-  const why = `Back-off pulling image "${refusal.image}"`;
+  const why = `Back-off pulling image "${refusal.wanted}"`;
   return {
     container: waiting(container),
     actions: [{ type: 'tell', name, reason: 'BackOff', why }],

@@ -1,8 +1,8 @@
-// Decides whether a container's image is pulled, and explains image errors in Kubernetes' words. Pure.
+// Decides whether an image is pulled, and explains image errors in Kubernetes' words. Pure.
 
-import type { Container } from 'kubernetes-types/core/v1.d.ts';
-import { parseImageReference, pullPolicyOf } from '../../../kinds/values/image-reference.ts';
+import { parseImageReference } from '../../../kinds/values/image-reference.ts';
 import type { HeldImage } from '../../../objects/images/image-store.ts';
+import type { WantedImage } from '../manifest/container-images.ts';
 import type { Refusal } from './pod-life.ts';
 
 type Problem = Pick<Refusal, 'reason' | 'message'>;
@@ -12,10 +12,9 @@ type Problem = Pick<Refusal, 'reason' | 'message'>;
  * it is not available.
  */
 export function pullProblem(
-  container: Pick<Container, 'image' | 'imagePullPolicy'> | undefined,
+  { image, policy }: WantedImage,
   isHere: boolean,
 ): 'pull' | Problem | undefined {
-  const image = container?.image ?? '';
   const reference = parseImageReference(image);
   if (reference === undefined) {
     const why = `couldn't parse image name "${image}": invalid reference format`;
@@ -24,7 +23,6 @@ export function pullProblem(
       message: `Failed to apply default image tag "${image}": ${why}`,
     };
   }
-  const policy = container?.imagePullPolicy ?? pullPolicyOf(image);
   if (policy === 'Always') return 'pull';
   if (isHere) return undefined;
   if (policy === 'IfNotPresent') return 'pull';
@@ -38,9 +36,9 @@ export function pullProblem(
 export const isPullProblem = (reason: string): boolean =>
   reason === 'ErrImagePull' || reason === 'ImagePullBackOff';
 
-export const imagePullBackOff = ({ image, message }: Refusal): Problem => ({
+export const imagePullBackOff = ({ wanted, message }: Refusal): Problem => ({
   reason: 'ImagePullBackOff',
-  message: `Back-off pulling image "${image}": ErrImagePull: ${message}`,
+  message: `Back-off pulling image "${wanted}": ErrImagePull: ${message}`,
 });
 
 /** The id in a container's status: the digest if the registry gave one. */

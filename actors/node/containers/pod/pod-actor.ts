@@ -120,7 +120,7 @@ function proceed(state: PodState, life: PodLife, ctx: Doing): PodState {
 function perform(state: PodState, action: PodAction, ctx: Doing): void {
   const { driver, uid, pod } = state;
   if (action.type !== 'run-sandbox' && action.type !== 'stop-sandbox') {
-    for (const news of newsOfAction(pod, action)) tellNews(state, news);
+    for (const news of newsOfAction(action)) tellNews(state, news);
   }
   switch (action.type) {
     case 'tell':
@@ -128,11 +128,11 @@ function perform(state: PodState, action: PodAction, ctx: Doing): void {
     case 'run-sandbox':
       return answer(ctx, () => runSandbox(state), sandboxFailed);
     case 'find-image':
-      return answer(ctx, () => findImage(state, action.name), refusedBy(action.name));
+      return answer(ctx, () => findImage(state, action), refusedBy(action.name));
     case 'pull-image':
       for (const news of newsOfSecrets(missingPullSecrets(pod, state.objects)))
         tellNews(state, news);
-      return answer(ctx, () => pullImage(state, action.name, ctx.clock), refusedBy(action.name));
+      return answer(ctx, () => pullImage(state, action, ctx.clock), refusedBy(action.name));
     case 'start':
       return answer(ctx, () => launchContainer(state, action), refusedBy(action.name));
     case 'run-hook': {

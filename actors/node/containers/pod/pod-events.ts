@@ -6,7 +6,7 @@ import type { ContainerStatus, PodSandbox } from '../driver/container-driver.ts'
 import { imagePullBackOff, isPullProblem, pullProblem, shownImageId } from './image-policy.ts';
 import type { HeldImage, PulledImage } from '../../../objects/images/image-store.ts';
 import { beginProbes, interrupted, renewed, runOf } from './pod-adoption.ts';
-import { graceMsOf, specOf } from './pod-life.ts';
+import { awaitedImage, graceMsOf, specOf } from './pod-life.ts';
 import type { ContainerLife, Ending, HookKind, PodLife, StopOrder } from './pod-life.ts';
 import { afterLook } from './probe-state.ts';
 import type { ProbeKind } from './probe-state.ts';
@@ -168,15 +168,15 @@ function afterAnswer(
   switch (event.type) {
     case 'image-found': {
       if (run.type !== 'finding') return container;
-      const problem = pullProblem(spec, event.image !== undefined);
+      const problem = pullProblem(awaitedImage(pod, container), event.image !== undefined);
       if (problem === 'pull') {
         return { ...container, run: { type: 'pulling', image: run.image, isAsked: false } };
       }
       if (problem !== undefined) return refused(pod, container, problem, nowMs);
-      return found(container, event.image!);
+      return found(pod, container, event.image!);
     }
     case 'image-pulled':
-      return run.type === 'pulling' ? found(container, event.image) : container;
+      return run.type === 'pulling' ? found(pod, container, event.image) : container;
     case 'container-refused':
       return refused(pod, container, event, nowMs);
     case 'hook-ended':
@@ -208,11 +208,14 @@ function hurried(life: PodLife, nowMs: number): PodLife {
   };
 }
 
-const found = (container: ContainerLife, image: HeldImage): ContainerLife => ({
-  ...container,
-  run: { type: 'found', image },
-  imageId: shownImageId(image),
-});
+function found(pod: Stored<'Pod'>, container: ContainerLife, image: HeldImage): ContainerLife {
+  const { volume } = awaitedImage(pod, container);
+  if (volume === undefined) {
+    return { ...container, run: { type: 'found', image }, imageId: shownImageId(image) };
+  }
+  const volumeImages = new Map(container.volumeImages).set(volume, image);
+  return { ...container, run: { type: 'found' }, volumeImages };
+}
 
 function refused(
   pod: Stored<'Pod'>,
@@ -227,12 +230,13 @@ function refused(
     ? backoffAfterRestart(refusal !== undefined && isPullProblem(refusal.reason) ? waitedMs : 0)
     : waitAfterRefusal(waitedMs);
   const image = specOf(pod, name)?.image ?? '';
+  const wanted = awaitedImage(pod, container).image;
   return {
     ...container,
     // An instance that did not start does not count as a restart.
     attempt: run.type === 'starting' ? attempt - 1 : attempt,
     run: { type: 'refused' },
-    refusal: { reason, message, waitMs, atMs: nowMs, image },
+    refusal: { reason, message, waitMs, atMs: nowMs, image, wanted },
   };
 }
 

@@ -1,12 +1,12 @@
-// Finds a container's image, or pulls it with its pod's registry credentials.
+// Finds an image that a container needs, or pulls it with its pod's registry credentials.
 
 import type { Clock } from '../../../../runtime/index.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { ContainerDriver } from '../driver/container-driver.ts';
-import { parseImageReference, pullPolicyOf } from '../../../kinds/values/image-reference.ts';
+import { parseImageReference } from '../../../kinds/values/image-reference.ts';
+import type { WantedImage } from '../manifest/container-images.ts';
 import type { PodEvent } from './pod-events.ts';
-import { specOf } from './pod-life.ts';
 import { pullCredentials } from './pull-credentials.ts';
 
 interface Pulling {
@@ -15,8 +15,16 @@ interface Pulling {
   readonly objects: Pick<ObjectView, 'get'>;
 }
 
-export async function findImage({ pod, driver }: Pulling, name: string): Promise<PodEvent> {
-  const image = specOf(pod, name)?.image ?? '';
+interface Asking {
+  /** Of the container. */
+  readonly name: string;
+  readonly wanted: WantedImage;
+}
+
+export async function findImage(
+  { driver }: Pulling,
+  { name, wanted: { image } }: Asking,
+): Promise<PodEvent> {
   // An invalid image name need not be looked up; image-policy.ts explains what is wrong with it.
   if (parseImageReference(image) === undefined) {
     return { type: 'image-found', name, image: undefined };
@@ -33,16 +41,14 @@ export async function findImage({ pod, driver }: Pulling, name: string): Promise
  */
 export async function pullImage(
   { pod, driver, objects }: Pulling,
-  name: string,
+  { name, wanted: { image, policy } }: Asking,
   clock: Pick<Clock, 'monotonicMs'>,
 ): Promise<PodEvent> {
-  const { image = '', imagePullPolicy } = specOf(pod, name) ?? {};
-  const isNewWanted = (imagePullPolicy ?? pullPolicyOf(image)) === 'Always';
   const startedAtMs = clock.monotonicMs();
   const credentials = pullCredentials(pod, image, objects);
   let problem = '';
   for (const shown of credentials.length === 0 ? [undefined] : credentials) {
-    const pulled = await driver.images!.pull(image, shown, isNewWanted);
+    const pulled = await driver.images!.pull(image, shown, policy === 'Always');
     if (pulled.ok) {
       const tookMs = clock.monotonicMs() - startedAtMs;
       return { type: 'image-pulled', name, image: pulled.value, tookMs };

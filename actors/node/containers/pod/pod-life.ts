@@ -2,13 +2,16 @@
 //
 //   sandbox    none -> creating -> ready -> stopping -> stopped -> creating, unless the pod ends
 //                ^-- failed <--'     `-> lost --^
-//   container  none -> (finding -> pulling -> found) -> starting -> running -> exited -+-> none of the next attempt
+//   container  none -> (finding -> pulling -> found)*-> starting -> running -> exited -+-> none of the next attempt
 //                         ^-------- refused <----------------'                        `-> stays (restart-rules.ts)
+//   * for each of its image volumes, and then for its own image
 
 import type { Container } from 'kubernetes-types/core/v1.d.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { ContainerExit, PodSandbox } from '../driver/container-driver.ts';
 import type { HeldImage } from '../../../objects/images/image-store.ts';
+import { nextImageOf } from '../manifest/container-images.ts';
+import type { VolumeImages, WantedImage } from '../manifest/container-images.ts';
 import type { ProbeKind, ProbeState } from './probe-state.ts';
 
 /** When a refused request to the driver is repeated. */
@@ -50,8 +53,10 @@ export interface Refusal {
   readonly message: string;
   readonly waitMs: number;
   readonly atMs: number;
-  /** The image in the manifest at that time; if it has changed, the container is tried again at once. */
+  /** Its own image in the manifest at that time; if that has changed, the container is tried again at once. */
   readonly image: string;
+  /** The image that was looked for last: its own, or that of a volume. */
+  readonly wanted: string;
 }
 
 export type HookKind = 'postStart' | 'preStop';
@@ -86,12 +91,12 @@ export interface RunningContainer {
 
 export type ContainerRun =
   | { readonly type: 'none' }
-  /** The driver is looking for its image, by the name that the manifest had then. */
+  /** The driver is looking for its next image. `image` is the name of its own that the manifest had then. */
   | { readonly type: 'finding'; readonly image: string }
   /** The image must be pulled; `isAsked` says whether the driver was asked to. */
   | { readonly type: 'pulling'; readonly image: string; readonly isAsked: boolean }
-  /** The image is here, so the container can be created. */
-  | { readonly type: 'found'; readonly image: HeldImage }
+  /** The image is here. With its own, which is `image`, the container can be created. */
+  | { readonly type: 'found'; readonly image?: HeldImage }
   /** The driver was asked to create and start it. */
   | { readonly type: 'starting' }
   /** It could not be created, and is tried again after the wait in its refusal. */
@@ -115,6 +120,8 @@ export interface ContainerLife {
   readonly run: ContainerRun;
   /** The image of the newest instance, as shown in its status; '' when the driver uses no images. */
   readonly imageId: string;
+  /** What was found for its volumes since it last began to start. */
+  readonly volumeImages?: VolumeImages | undefined;
   /** Why the last attempt to start failed; present until an instance runs. */
   readonly refusal?: Refusal | undefined;
   /** The exit of the instance before the present one. */
@@ -176,6 +183,12 @@ export function containersOf({ spec }: Stored<'Pod'>): readonly RoledContainer[]
 export function specOf(pod: Stored<'Pod'>, name: string): Container | undefined {
   return containersOf(pod).find(({ spec }) => spec.name === name)?.spec;
 }
+
+/** The image that a container waits for, or will look for next. */
+export const awaitedImage = (
+  pod: Stored<'Pod'>,
+  { name, volumeImages = new Map() }: Pick<ContainerLife, 'name' | 'volumeImages'>,
+): WantedImage => nextImageOf(pod, specOf(pod, name), volumeImages);
 
 export const newContainer = ({ role, spec }: RoledContainer, attempt = -1): ContainerLife => ({
   name: spec.name,

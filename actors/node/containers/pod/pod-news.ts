@@ -1,9 +1,10 @@
 // The Events that a pod's life produces, with Kubernetes' reasons and in its words. Pure.
 
 import type { Stored } from '../../../kinds/kinds.ts';
+import type { WantedImage } from '../manifest/container-images.ts';
 import type { ContainerAction } from './container-steps.ts';
 import { pullProblem } from './image-policy.ts';
-import { specOf } from './pod-life.ts';
+import { awaitedImage } from './pod-life.ts';
 import type { ContainerLife, PodLife } from './pod-life.ts';
 import type { PodEvent } from './pod-events.ts';
 import { isRestarted } from './restart-rules.ts';
@@ -40,11 +41,11 @@ export function newsOfEvent(
     case 'container-changed':
       return newsOfStatus(pod, life, event);
     case 'image-found':
-      return newsOfImage(pod, event);
+      return newsOfImage(wantedBy(pod, life, event.name), event);
     case 'image-pulled': {
       const { name, image, tookMs } = event;
       const took = `in ${(tookMs / 1_000).toFixed(3)}s`;
-      const message = `Successfully pulled image "${imageOf(pod, name)}" ${took}. Image size: ${image.sizeBytes} bytes.`;
+      const message = `Successfully pulled image "${wantedBy(pod, life, name).image}" ${took}. Image size: ${image.sizeBytes} bytes.`;
       const { warning: doubt } = image;
       return [
         ...(doubt === undefined ? [] : [warning('ImageMayBeOld', doubt, name)]),
@@ -52,7 +53,7 @@ export function newsOfEvent(
       ];
     }
     case 'container-refused':
-      return newsOfRefusal(pod, event);
+      return newsOfRefusal(wantedBy(pod, life, event.name), event);
     case 'sandbox-failed':
       // Nobody misses the sandbox of a pod that was deleted meanwhile.
       return life.ending === undefined ? [warning(event.reason, event.message, '')] : [];
@@ -92,13 +93,13 @@ function newsOfLook({
 }
 
 /** The Events for an action. */
-export function newsOfAction(pod: Stored<'Pod'>, action: ContainerAction): readonly PodNews[] {
+export function newsOfAction(action: ContainerAction): readonly PodNews[] {
   if (action.type === 'tell') {
     const { reason, why, name } = action;
     return [reason === 'BackOff' ? warning(reason, why, name) : normal(reason, why, name)];
   }
   if (action.type !== 'pull-image') return [];
-  return [normal('Pulling', `Pulling image "${imageOf(pod, action.name)}"`, action.name)];
+  return [normal('Pulling', `Pulling image "${action.wanted.image}"`, action.name)];
 }
 
 /** Reports missing pull secrets, although the registry may not need them. */
@@ -108,16 +109,17 @@ export function newsOfSecrets(missing: readonly string[]): readonly PodNews[] {
   return [warning('FailedToRetrieveImagePullSecret', message, '')];
 }
 
-const imageOf = (pod: Stored<'Pod'>, name: string): string => specOf(pod, name)?.image ?? '';
+const wantedBy = (pod: Stored<'Pod'>, { containers }: PodLife, name: string): WantedImage =>
+  awaitedImage(pod, containers.find((container) => container.name === name) ?? { name });
 
 function newsOfImage(
-  pod: Stored<'Pod'>,
+  wanted: WantedImage,
   { name, image }: Extract<PodEvent, { type: 'image-found' }>,
 ): readonly PodNews[] {
-  const problem = pullProblem(specOf(pod, name), image !== undefined);
+  const problem = pullProblem(wanted, image !== undefined);
   if (problem === 'pull') return [];
   if (problem === undefined) {
-    const message = `Container image "${imageOf(pod, name)}" already present on machine`;
+    const message = `Container image "${wanted.image}" already present on machine`;
     return [normal('Pulled', message, name)];
   }
   const { reason, message } = problem;
@@ -126,11 +128,11 @@ function newsOfImage(
 }
 
 function newsOfRefusal(
-  pod: Stored<'Pod'>,
+  wanted: WantedImage,
   { name, reason, message }: Extract<PodEvent, { type: 'container-refused' }>,
 ): readonly PodNews[] {
   if (reason !== 'ErrImagePull') return [warning('Failed', `Error: ${message}`, name)];
-  const failed = `Failed to pull image "${imageOf(pod, name)}": ${message}`;
+  const failed = `Failed to pull image "${wanted.image}": ${message}`;
   return [warning('Failed', failed, name), warning('Failed', `Error: ${reason}`, name)];
 }
 

@@ -5,9 +5,9 @@ import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { Mount } from '../driver/container-config.ts';
-import { containerVariables } from '../manifest/container-environment.ts';
 import type { PodPlace } from '../manifest/container-environment.ts';
-import { expandVariables } from '../manifest/variable-expansion.ts';
+import { volumeImagesOf } from '../manifest/container-images.ts';
+import { subPathOf } from '../manifest/mount-sub-path.ts';
 import type { ClaimPlan } from './claim-plan.ts';
 import type { ClaimAccess, PodUser, VolumeDisk } from './volume-disk.ts';
 
@@ -32,7 +32,7 @@ export interface MountSources {
   readonly place: PodPlace;
 }
 
-/** Errors: not-found, invalid, unsupported, and those of the disk. */
+/** Images are not among them, for the driver mounts these. Errors: not-found, invalid, unsupported, and those of the disk. */
 export async function containerMounts(
   pod: Stored<'Pod'>,
   container: Container,
@@ -45,7 +45,9 @@ export async function containerMounts(
     const { path: hostPath, isReadOnly } = volume;
     mounts.push({ hostPath, containerPath: devicePath, isReadOnly, isDevice: true });
   }
+  const images = volumeImagesOf(pod, container);
   for (const [i, wanted] of (container.volumeMounts ?? []).entries()) {
+    if (images.some(({ volume }) => volume === wanted.name)) continue;
     const volume = sources.volumes.get(wanted.name);
     if (volume === undefined) {
       return failed(new SkeinError('not-found', `volume "${wanted.name}" is not prepared`));
@@ -106,34 +108,16 @@ export const claimAccess = (
 async function pathOf(
   pod: Stored<'Pod'>,
   container: Container,
-  { subPath = '', subPathExpr = '' }: VolumeMount,
+  asked: VolumeMount,
   index: number,
   volume: ReadyVolume,
   { disk, place }: MountSources,
 ): Promise<Result<string>> {
-  const wanted =
-    subPathExpr === '' ? ok(subPath) : expandedPath(pod, container, subPathExpr, place);
+  const wanted = subPathOf(pod, container, asked, place);
   if (!wanted.ok) return wanted;
   if (wanted.value === '') return ok(volume.path);
   const mount = { podUid: pod.metadata?.uid ?? '', name: `${container.name}-${index}` };
   return disk.subPath(volume.path, wanted.value, mount);
-}
-
-/** An unknown variable is an error, since nobody wants a directory named `$(NAME)`. */
-function expandedPath(
-  pod: Stored<'Pod'>,
-  container: Container,
-  expression: string,
-  place: PodPlace,
-): Result<string> {
-  const variables = containerVariables(pod, container, place);
-  if (!variables.ok) return variables;
-  const unknown = [...expression.matchAll(/\$\$|\$\(([^)]*)\)/g)].find(
-    ([, name]) => name !== undefined && !Object.hasOwn(variables.value, name),
-  );
-  if (unknown === undefined) return ok(expandVariables(expression, variables.value));
-  const message = `subPathExpr "${expression}" uses ${unknown[0]}, which is no variable of container "${container.name}"`;
-  return failed(new SkeinError('invalid', message));
 }
 
 function propagationOf({ mountPropagation }: VolumeMount): NonNullable<Mount['propagation']> {

@@ -9,6 +9,7 @@ import type { AccountTokens } from '../../../objects/account-claims.ts';
 import { isStaticUid } from '../../../kinds/pod/mirror-pod.ts';
 import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
+import { imageSourceOf } from '../../../kinds/pod/pod-images.ts';
 import { isPodTerminal } from '../../../kinds/pod/pod-status.ts';
 import { claimNamesOf } from '../../../objects/volume-claims.ts';
 import { fileReferences, refersTo } from '../pod/pod-references.ts';
@@ -172,6 +173,8 @@ export function createNodeVolumes(options: NodeVolumesOptions): NodeVolumes {
       const one = hold(pod);
       return inTurn(one, async () => {
         for (const volume of pod.spec?.volumes ?? []) {
+          // An image is pulled and mounted for each container that has it.
+          if (imageSourceOf(volume) !== undefined) continue;
           const done = await setUpVolume(work, one, volume);
           if (!done.ok) return done;
         }

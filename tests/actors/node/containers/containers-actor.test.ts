@@ -450,6 +450,19 @@ describe('the containers actor', () => {
     assert.ok(await world.until(() => world.pod('imageonly') === undefined));
   });
 
+  it('says why a process cannot have an image as a volume', async () => {
+    world.boot();
+    const volumeMounts = [{ name: 'model', mountPath: '/model' }];
+    const model = { name: 'model', image: { reference: 'model:1' } };
+    await world.bind('mounting', {
+      containers: [{ name: 'main', image: 'none', command: ['simulate'], volumeMounts }],
+      volumes: [model],
+    });
+    const waiting = () => world.pod('mounting')?.status?.containerStatuses?.[0]?.state?.waiting;
+    assert.ok(await world.until(() => waiting()?.reason === 'CreateContainerError'));
+    assert.match(waiting()?.message ?? '', /^volume "model" is an image, .* containerd or CRI-O$/);
+  });
+
   it('tells what happened in Events that count repetitions', async () => {
     world.boot();
     await world.bind('crashing', { command: ['simulate', 'exit=1', 'after=100'] });

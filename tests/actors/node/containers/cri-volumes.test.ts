@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { Volume } from 'kubernetes-types/core/v1.d.ts';
 import { machinesOrSkip, startMachine } from '../../../containerd/machine.ts';
 import type { Machine } from '../../../containerd/machine.ts';
 import { skipBecause } from '../../../skip-because.ts';
@@ -53,6 +54,29 @@ describe('volumes on containerd', function () {
       ],
     });
     assert.equal(output, '3\n4242:2777\n1234:4242\nroot\nfixed\na\nmine\n');
+    await world().remove();
+  });
+
+  it('are images, or the parts of them that variables name', async () => {
+    const output = await world().outputOf({
+      containers: [
+        {
+          name: 'main',
+          command: ['sh', '-c', 'cat /whole/www/1/index.html /data/part/index.html'],
+          env: [{ name: 'VERSION', value: '2' }],
+          volumeMounts: [
+            { name: 'site', mountPath: '/data/part', subPathExpr: 'www/$(VERSION)' },
+            { name: 'data', mountPath: '/data' },
+            { name: 'site', mountPath: '/whole' },
+          ],
+        },
+      ],
+      volumes: [
+        { name: 'site', image: { reference: machine.image('web:2') } } as Volume,
+        { name: 'data', emptyDir: {} },
+      ],
+    });
+    assert.equal(output, '1\n2\n');
     await world().remove();
   });
 

@@ -228,6 +228,20 @@ describe('a container engine', () => {
     assert.deepEqual(asked!.mounts[0]!.uidMappings, ids);
   });
 
+  it('that mounts images by itself is told which, and which part', async () => {
+    await begin({ Version: () => ({ runtimeName: 'cri-o', runtimeVersion: '1.33.1' }) });
+    const driver = await open();
+    const pod = valueOf(await driver.runPod(sandboxOf({}))).config;
+    const mount = { image: 'sha256:1', imageName: 'site:1', subPath: 'www', containerPath: '/a' };
+    valueOf(await driver.createContainer(containerConfig(pod, ['sh'], { imageMounts: [mount] })));
+    const [{ config: asked } = { config: null }] = engine.asked('CreateContainer');
+    const { image, imageSubPath, containerPath, hostPath, readonly } = asked!.mounts[0]!;
+    assert.deepEqual(
+      [image?.image, image?.userSpecifiedImage, imageSubPath, containerPath, hostPath, readonly],
+      ['sha256:1', 'site:1', 'www', '/a', '', true],
+    );
+  });
+
   it('that would ignore what the manifest asks for is not asked, and the field is named', async () => {
     await begin({
       // One that is older than the field keeps no signal.

@@ -149,7 +149,7 @@ export function scriptedPod(
       life = decision.life;
       for (const action of decision.actions) {
         if (action.type !== 'run-sandbox' && action.type !== 'stop-sandbox') {
-          say(newsOfAction(pod, action));
+          say(newsOfAction(action));
         }
         if (action.type !== 'tell') asked.push(wordsOf(action));
         events.push(...answer(action));

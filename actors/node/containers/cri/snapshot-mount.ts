@@ -1,0 +1,50 @@
+// Mounts a snapshot as containerd describes it, by mount(8). Linux, as root.
+
+import { execFile } from 'node:child_process';
+import { dirname, relative } from 'node:path';
+import { promisify } from 'node:util';
+import { SkeinError } from '../../../../runtime/index.ts';
+
+/** The kernel takes one page of options, and cuts off the rest without a word. */
+const OPTIONS_BYTES = 4_000;
+const LAYERS = 'lowerdir=';
+
+export interface SnapshotMount {
+  readonly type: string;
+  readonly source: string;
+  readonly options: readonly string[];
+}
+
+/** The words for mount(8) but for the target, and the directory in which they are meant. Pure. Throws `unsupported`. */
+export function mountWords(mounts: readonly SnapshotMount[]): {
+  readonly words: readonly string[];
+  readonly cwd: string;
+} {
+  const [mount, ...more] = mounts;
+  if (mount === undefined || more.length > 0) {
+    const why = `its snapshotter asks for ${mounts.length} mounts: take containerd 2.2 or later`;
+    throw new SkeinError('unsupported', why);
+  }
+  const { type, source, options } = mount;
+  const isLayers = (option: string): boolean => option.startsWith(LAYERS);
+  const layers = options.find(isLayers)?.slice(LAYERS.length).split(':');
+  // Layers are SNAPSHOTS/NUMBER/fs. From there their names are short, and hundreds fit.
+  const cwd = dirname(dirname(layers?.[0] ?? '/'));
+  const short = `${LAYERS}${layers?.map((layer) => relative(cwd, layer)).join(':')}`;
+  const said = [...options.map((option) => (isLayers(option) ? short : option)), 'ro'].join();
+  if (Buffer.byteLength(said) > OPTIONS_BYTES) {
+    throw new SkeinError('unsupported', `it has ${layers?.length} layers: build it with fewer`);
+  }
+  return { words: ['-t', type === 'bind' ? 'none' : type, '-o', said, '--', source], cwd };
+}
+
+/** Throws with the message of mount(8). */
+export async function mountSnapshot(
+  mounts: readonly SnapshotMount[],
+  target: string,
+): Promise<void> {
+  const { words, cwd } = mountWords(mounts);
+  // The newer way to mount allows only 256 bytes for each option.
+  const env = { ...process.env, LIBMOUNT_FORCE_MOUNT2: 'always' };
+  await promisify(execFile)('mount', [...words, target], { cwd, env });
+}
