@@ -16,6 +16,7 @@ export interface LogOptions {
   readonly timestamps: boolean;
   readonly tailLines?: number;
   readonly limitBytes?: number;
+  /** Only lines from this time on, in milliseconds since the Unix epoch. */
   readonly sinceMs?: number;
 }
 

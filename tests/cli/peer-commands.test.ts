@@ -311,7 +311,7 @@ describe('commands about peers', function () {
     const { container, tailLines, sinceMs, previous, timestamps } = logs.at(-1)!;
     assert.deepEqual(
       [container, tailLines, sinceMs, previous, timestamps],
-      ['side', 5, 120_000, true, true],
+      ['side', 5, Date.parse('2026-11-22T11:58:00Z'), true, true],
     );
     const all = await api.skein(['logs', '-l', 'app=web', '--all-containers']);
     assert.equal(all.out, 'one\ntwo\none\ntwo\n');

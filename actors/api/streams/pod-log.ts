@@ -47,13 +47,14 @@ export function whyWaiting({ metadata, status }: Readonly<Pod>, container: strin
   return `container "${container}" in pod "${metadata?.name}" is waiting to start: ${reason}`;
 }
 
+/** In milliseconds since the Unix epoch, and not before it. */
 function since(query: URLSearchParams, nowMs: number): number | undefined {
   const seconds = wholeNumber(query, 'sinceSeconds');
   const time = query.get('sinceTime') ?? '';
   if (seconds !== undefined && time !== '') {
     throw badRequest('at most one of sinceTime and sinceSeconds may be specified');
   }
-  if (seconds !== undefined) return seconds * 1_000;
+  if (seconds !== undefined) return Math.max(0, nowMs - seconds * 1_000);
   if (time === '') return undefined;
   const at = time.length <= TIME_LENGTH_LIMIT ? Date.parse(time) : Number.NaN;
   if (Number.isNaN(at)) {
@@ -61,7 +62,7 @@ function since(query: URLSearchParams, nowMs: number): number | undefined {
       `invalid sinceTime ${JSON.stringify(time.slice(0, TIME_LENGTH_LIMIT))}: RFC 3339 is needed`,
     );
   }
-  return Math.max(0, nowMs - at);
+  return Math.max(0, at);
 }
 
 /** Parses the log's options from the query. */

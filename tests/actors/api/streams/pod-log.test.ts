@@ -1,6 +1,7 @@
 // What a request for a log asks of the pod's peer.
 
 import assert from 'node:assert/strict';
+import { createLogOutput } from '../../../../actors/node/containers/streams/log-output.ts';
 import { Readable } from 'node:stream';
 import type { JsonObject } from '../../../../actors/api/request/json-object.ts';
 import { createFakeStreams } from '../fake-streams.ts';
@@ -40,13 +41,20 @@ describe("a pod's log", () => {
       timestamps: true,
       tailLines: 5,
       limitBytes: 100,
-      sinceMs: 10_000,
+      sinceMs: Date.parse('2026-11-22T11:59:50Z'),
     });
   });
 
-  it('counts sinceTime from now', async () => {
+  it('begins at sinceTime', async () => {
     await fixture.ask('GET', `${PODS}/one/log?sinceTime=2026-11-22T11:59:00Z`);
-    assert.equal(streams.logRequests[0]?.options.sinceMs, 60_000);
+    assert.equal(streams.logRequests[0]?.options.sinceMs, Date.parse('2026-11-22T11:59:00Z'));
+  });
+
+  it('has only the lines of the last seconds when the node has done what it was asked', async () => {
+    await fixture.ask('GET', `${PODS}/one/log?sinceSeconds=10`);
+    const { take } = createLogOutput(streams.logRequests[0]!.options);
+    const lines = ['2026-11-22T11:59:49Z stdout F old', '2026-11-22T11:59:51Z stdout F new'];
+    assert.equal(lines.map((line) => take(Buffer.from(line))?.toString()).join(''), 'new\n');
   });
 
   it('needs a container where there are several', async () => {
