@@ -26,6 +26,7 @@ export const adapters: readonly string[] = [
   'consensus/log/node-directory-lock.ts',
   'consensus/log/node-disk.ts',
   // Certificates, and the files a peer keeps of its membership.
+  'actors/objects/x509-library.ts',
   'actors/zone/admission/file-credentials.ts',
   'actors/zone/admission/file-kubeconfig.ts',
   'actors/zone/admission/x509-authority.ts',

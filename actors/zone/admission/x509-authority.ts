@@ -9,6 +9,7 @@ import type { Result } from '../../../runtime/index.ts';
 import { createBoundedCache } from '../../kinds/values/bounded-cache.ts';
 import type { PublicPoint } from '../../objects/account-claims.ts';
 import { CLUSTER_DOMAIN } from '../../objects/cluster-addresses.ts';
+import { x509Library } from '../../objects/x509-library.ts';
 
 /** ECDSA P-256, which browsers, Go and Node all accept. */
 const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
@@ -74,14 +75,6 @@ export function periodOf(certificate: string): Validity {
   return { notBeforeMs: Date.parse(validFrom), notAfterMs: Date.parse(validTo) };
 }
 
-/** Loaded when first needed, because the library takes 14 MB of memory and most peers never sign. */
-async function library() {
-  await import('reflect-metadata');
-  const x509 = await import('@peculiar/x509');
-  x509.cryptoProvider.set(webcrypto as never);
-  return x509;
-}
-
 const newKeys = () => webcrypto.subtle.generateKey(algorithm, true, ['sign', 'verify']);
 
 async function keyToPem(key: webcrypto.CryptoKey): Promise<string> {
@@ -124,7 +117,7 @@ export async function prolongApiAuthority(
   { certificate, key }: KeyedCertificate,
   period: Validity,
 ): Promise<KeyedCertificate> {
-  const x509 = await library();
+  const x509 = await x509Library();
   const { subject, publicKey } = new x509.X509Certificate(certificate);
   const keys = { privateKey: await keyFromPem(key), publicKey: await publicKey.export() };
   return { certificate: await selfSigned(subject, keys, period), key };
@@ -135,7 +128,7 @@ async function selfSigned(
   keys: webcrypto.CryptoKeyPair,
   period: Validity,
 ): Promise<string> {
-  const x509 = await library();
+  const x509 = await x509Library();
   const certificate = await x509.X509CertificateGenerator.createSelfSigned({
     name,
     keys,
@@ -189,7 +182,7 @@ export function pointOf(certificate: string): PublicPoint {
 export async function createRequest(
   name: string,
 ): Promise<{ readonly request: string; readonly key: string }> {
-  const x509 = await library();
+  const x509 = await x509Library();
   const keys = await newKeys();
   const request = await x509.Pkcs10CertificateRequestGenerator.create({
     name: `CN=${escaped(name)}`,
@@ -218,7 +211,7 @@ export async function signServing(
   hosts: readonly string[],
   period: Validity,
 ): Promise<string> {
-  const x509 = await library();
+  const x509 = await x509Library();
   const asked = new x509.Pkcs10CertificateRequest(request);
   if (!(await asked.verify())) throw new Error('the certificate request is not signed by its key');
   const all = [...new Set([name, ...everyPeersNames, ...hosts])].filter((host) => host !== '');
@@ -256,7 +249,7 @@ export async function signClient(
   subject: ClientSubject,
   period: Validity,
 ): Promise<string> {
-  const x509 = await library();
+  const x509 = await x509Library();
   const asked = new x509.Pkcs10CertificateRequest(request);
   if (!(await asked.verify())) throw new Error('the certificate request is not signed by its key');
   const groups = subject.groups.map((group) => `, O=${escaped(group)}`).join('');
@@ -267,7 +260,7 @@ export async function signClient(
 
 /** The user in a request (PEM): CN is the name, each O a group. Errors: invalid. */
 export async function subjectOf(request: string): Promise<Result<ClientSubject>> {
-  const x509 = await library();
+  const x509 = await x509Library();
   try {
     const { subjectName } = new x509.Pkcs10CertificateRequest(request);
     const [user = ''] = subjectName.getField('CN');
@@ -278,7 +271,7 @@ export async function subjectOf(request: string): Promise<Result<ClientSubject>>
   }
 }
 
-type Library = Awaited<ReturnType<typeof library>>;
+type Library = Awaited<ReturnType<typeof x509Library>>;
 
 async function sign(
   authority: KeyedCertificate,
@@ -287,7 +280,7 @@ async function sign(
   period: Validity,
   extensions: InstanceType<Library['Extension']>[],
 ): Promise<string> {
-  const x509 = await library();
+  const x509 = await x509Library();
   const issuer = new x509.X509Certificate(authority.certificate);
   const certificate = await x509.X509CertificateGenerator.create({
     subject,

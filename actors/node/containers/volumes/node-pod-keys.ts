@@ -1,65 +1,39 @@
-// Makes the keys of pods, each with a request for a certificate: an adapter over node:crypto.
+// Makes the keys of pods, each with a request for a certificate: an adapter over node:crypto and @peculiar/x509.
 
-import { generateKeyPair, sign } from 'node:crypto';
-import type { KeyPairKeyObjectResult } from 'node:crypto';
-import { promisify } from 'node:util';
+import { KeyObject, webcrypto } from 'node:crypto';
 import type { KeyType } from '../../../kinds/certificates/certificate-kinds.ts';
+import { x509Library } from '../../../objects/x509-library.ts';
 import type { PodKey } from './pod-certificates.ts';
 
-const generate = promisify(generateKeyPair);
+const hash = 'SHA-256';
+/** 65,537. */
+const publicExponent = Uint8Array.of(1, 0, 1);
 
-interface Scheme {
-  readonly create: () => Promise<KeyPairKeyObjectResult>;
-  readonly hash: string | null;
-  /** The name of the signature's algorithm: DER, in hex. */
-  readonly algorithm: string;
-}
-
-const rsa = (modulusLength: number): Scheme => ({
-  create: () => generate('rsa', { modulusLength }),
-  hash: 'sha256',
-  algorithm: '300d06092a864886f70d01010b0500',
+const rsa = (modulusLength: number) => ({
+  name: 'RSASSA-PKCS1-v1_5',
+  modulusLength,
+  publicExponent,
+  hash,
 });
-const ecdsa = (namedCurve: string): Scheme => ({
-  create: () => generate('ec', { namedCurve }),
-  hash: 'sha256',
-  algorithm: '300a06082a8648ce3d040302',
-});
+const ecdsa = (namedCurve: string) => ({ name: 'ECDSA', namedCurve, hash });
 
-const SCHEMES: Readonly<Record<KeyType, Scheme>> = {
+const ALGORITHMS: Readonly<Record<KeyType, webcrypto.Algorithm>> = {
   RSA3072: rsa(3_072),
   RSA4096: rsa(4_096),
   ECDSAP256: ecdsa('P-256'),
   ECDSAP384: ecdsa('P-384'),
   ECDSAP521: ecdsa('P-521'),
-  ED25519: { create: () => generate('ed25519', {}), hash: null, algorithm: '300506032b6570' },
+  ED25519: { name: 'Ed25519' },
 };
 
-const [INTEGER, BIT_STRING, SEQUENCE, ATTRIBUTES] = [0x02, 0x03, 0x30, 0xa0];
-const ZERO = Buffer.of(0);
-
-/** An element of DER, of less than 64 KiB. */
-function element(tag: number, ...parts: readonly Uint8Array[]): Buffer {
-  const content = Buffer.concat(parts);
-  const { length } = content;
-  const long = length < 0x100 ? [0x81, length] : [0x82, length >> 8, length & 0xff];
-  return Buffer.concat([Buffer.of(tag, ...(length < 0x80 ? [length] : long)), content]);
-}
-
 export async function createPodKey(type: KeyType): Promise<PodKey> {
-  const { create, hash, algorithm } = SCHEMES[type];
-  const { publicKey, privateKey } = await create();
-  const key = publicKey.export({ format: 'der', type: 'spki' });
-  const said = element(
-    SEQUENCE,
-    element(INTEGER, ZERO),
-    element(SEQUENCE),
-    key,
-    element(ATTRIBUTES),
-  );
-  const signature = element(BIT_STRING, ZERO, sign(hash, said, privateKey));
+  const signingAlgorithm = ALGORITHMS[type];
+  const made = await webcrypto.subtle.generateKey(signingAlgorithm, true, ['sign', 'verify']);
+  const keys = made as webcrypto.CryptoKeyPair;
+  const { Pkcs10CertificateRequestGenerator } = await x509Library();
+  const request = await Pkcs10CertificateRequestGenerator.create({ keys, signingAlgorithm });
   return {
-    key: privateKey.export({ format: 'pem', type: 'pkcs8' }).toString(),
-    request: element(SEQUENCE, said, Buffer.from(algorithm, 'hex'), signature).toString('base64'),
+    key: KeyObject.from(keys.privateKey).export({ format: 'pem', type: 'pkcs8' }).toString(),
+    request: request.toString('base64'),
   };
 }

@@ -13,6 +13,7 @@ import {
 import type { KeyObject } from 'node:crypto';
 import { asSkeinError, failed, ok, SkeinError, wait } from '../../../../runtime/index.ts';
 import type { Clock, Result } from '../../../../runtime/index.ts';
+import { x509Library } from '../../../objects/x509-library.ts';
 import type { AcmeCertificate, AcmeChallenge, AcmeClient } from './acme-client.ts';
 import type { AcmeAuthority } from '../../../objects/ingress/acme-authority.ts';
 
@@ -220,13 +221,10 @@ async function order(
   return ok({ chain: (await ask(done.certificate)).text, key });
 }
 
-/** Loaded when first needed: the library takes 14 MB of memory. */
 async function requestFor(
   hosts: readonly string[],
 ): Promise<{ readonly request: Uint8Array; readonly key: string }> {
-  await import('reflect-metadata');
-  const x509 = await import('@peculiar/x509');
-  x509.cryptoProvider.set(webcrypto as never);
+  const x509 = await x509Library();
   const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
   const keys = await webcrypto.subtle.generateKey(algorithm, true, ['sign', 'verify']);
   const names = hosts.map((value) => ({ type: 'dns', value }) as const);
