@@ -13,6 +13,7 @@ import type { ObjectChange, Objects, ObjectWrite } from '../../../objects/object
 import {
   localVolumeName,
   nodeOfLocalVolume,
+  SELECTED_NODE,
   withoutDirectory,
 } from '../../../objects/volume-claims.ts';
 import { madeVolume, stepForClaim, stepForVolume } from './local-provisioning.ts';
@@ -28,14 +29,15 @@ export interface LocalProvisionerArgs {
   readonly volumes: Pick<NodeVolumes, 'isClaimUsed'>;
 }
 
-/** KIND/NAMESPACE/NAME of a claim or a volume. */
+/** KIND/NAMESPACE/NAME of a claim or a volume, or `SWEEP`. */
 type Key = string;
+
+/** It waits for its turn like the others, or it could remove a directory that is just being made. */
+const SWEEP: Key = 'sweep';
 
 export type LocalProvisionerMessage =
   | { readonly type: 'look'; readonly key: Key }
-  | { readonly type: 'done'; readonly key: Key; readonly outcome: Result<unknown> }
-  | { readonly type: 'sweep' }
-  | { readonly type: 'swept'; readonly outcome: Result<unknown> };
+  | { readonly type: 'done'; readonly key: Key; readonly outcome: Result<unknown> };
 
 interface State extends LocalProvisionerArgs {
   /** The keys to check; it contains only names, so its size is bounded by the number of claims and volumes. */
@@ -65,7 +67,7 @@ export const localProvisioner: Actor<LocalProvisionerMessage, State, LocalProvis
         look(keyOf(kind, metadata?.namespace, metadata?.name));
       }
     }
-    ctx.self.tell({ type: 'sweep' });
+    look(SWEEP);
     return { ...args, waiting: new Set(), isBusy: false, stopWatching };
   },
   receive: (state, message, ctx) => {
@@ -81,20 +83,11 @@ export const localProvisioner: Actor<LocalProvisionerMessage, State, LocalProvis
           ctx.log.debug('storage is not settled yet', { key, why: outcome.error.message });
           ctx.after(`look ${key}`, RETRY_MS, { type: 'look', key });
           // The claim may have been deleted or moved to another node while its directory was created.
-          ctx.after('sweep', RETRY_MS, { type: 'sweep' });
+          ctx.after(`look ${SWEEP}`, RETRY_MS, { type: 'look', key: SWEEP });
         }
         work(state, ctx);
         return state;
       }
-      case 'sweep':
-        ctx.run(
-          () => sweep(state),
-          (outcome) => ({ type: 'swept', outcome }),
-        );
-        return state;
-      case 'swept':
-        if (!message.outcome.ok) ctx.after('sweep', BARRIER_MS, { type: 'sweep' });
-        return state;
       default:
         return unreachable(message);
     }
@@ -124,15 +117,22 @@ function work(state: State, ctx: Doing): void {
   for (const key of state.waiting) {
     if (state.isBusy) return;
     state.waiting.delete(key);
-    const step = stepFor(state, key);
-    if (step === undefined) continue;
+    const task = taskFor(state, key, { nowMs: ctx.clock.wallMs(), random: ctx.random });
+    if (task === undefined) continue;
     state.isBusy = true;
-    const moment = { nowMs: ctx.clock.wallMs(), random: ctx.random };
-    ctx.run(
-      () => (step.type === 'make' ? make(state, step, moment) : remove(state, step, moment)),
-      (outcome) => ({ type: 'done', key, outcome }),
-    );
+    ctx.run(task, (outcome) => ({ type: 'done', key, outcome }));
   }
+}
+
+function taskFor(
+  state: State,
+  key: Key,
+  moment: Moment,
+): (() => Promise<Result<unknown>>) | undefined {
+  if (key === SWEEP) return () => sweep(state);
+  const step = stepFor(state, key);
+  if (step === undefined) return undefined;
+  return () => (step.type === 'make' ? make(state, step, moment) : remove(state, step, moment));
 }
 
 interface Moment {
@@ -200,13 +200,16 @@ async function remove(
   return objects.write([withoutDirectory(volume, nowMs)]);
 }
 
-/** Removes empty directories whose claims were deleted before they got their volume. */
+/** Removes empty directories whose claims were deleted, or went to another node, before they got their volume. */
 async function sweep({ disk, objects, store, nodeName }: State): Promise<Result<unknown>> {
   const current = await store.barrier(BARRIER_MS);
   if (!current.ok) return current;
   const { view } = objects;
   const wanted = [
-    ...view.list('PersistentVolumeClaim').map(localVolumeName),
+    ...view
+      .list('PersistentVolumeClaim')
+      .filter(({ metadata }) => metadata?.annotations?.[SELECTED_NODE] === nodeName)
+      .map(localVolumeName),
     ...view
       .list('PersistentVolume')
       .filter((volume) => nodeOfLocalVolume(volume) === nodeName)

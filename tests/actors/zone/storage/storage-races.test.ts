@@ -1,7 +1,11 @@
 // Claims under rivals and deaths: however two schedulers interleave and wherever a peer dies, data is in one place.
 
 import assert from 'node:assert/strict';
-import { nodeOfLocalVolume, storageBytes } from '../../../../actors/objects/volume-claims.ts';
+import {
+  nodeOfLocalVolume,
+  SELECTED_NODE,
+  storageBytes,
+} from '../../../../actors/objects/volume-claims.ts';
 import type { Objects } from '../../../../actors/objects/objects.ts';
 import { schedulingDuties } from '../../../../actors/zone/scheduling/scheduler-actor.ts';
 import { createSeededRandom, pick } from '../../../../runtime/index.ts';
@@ -73,6 +77,35 @@ describe('storage under races', () => {
       assertWhole(cluster);
     });
   }
+
+  it('leaves no directory where a claim was while its volume was made', async () => {
+    let goOn: (() => void) | undefined;
+    const cluster = await createStorageCluster(30, NODES, {
+      disk: (node, disk) => ({
+        ...disk,
+        makeClaim: async (name) => {
+          const made = await disk.makeClaim(name);
+          if (node === 'one') await new Promise<void>((resolve) => (goOn = resolve));
+          return made;
+        },
+      }),
+    });
+    const claim = testClaim('data', '1Gi', { storageClassName: 'skein-local' });
+    const at = (node: string) => ({ annotations: { [SELECTED_NODE]: node } });
+    await cluster.create('PersistentVolumeClaim', {
+      ...claim,
+      metadata: { ...claim.metadata, ...at('one') },
+    });
+    await cluster.until('its directory is made', () => goOn !== undefined);
+    await cluster.run(1_000);
+    const waiting = cluster.claim('data')!;
+    const object = { ...waiting, metadata: { ...waiting.metadata, ...at('two') } };
+    void cluster.eye().objects.write([{ type: 'update', kind: 'PersistentVolumeClaim', object }]);
+    await cluster.until('it is bound', () => cluster.claim('data')?.status?.phase === 'Bound');
+    goOn!();
+    await cluster.until('the directory has gone', () => cluster.host('one').claims().length === 0);
+    assertWhole(cluster);
+  });
 
   for (const step of ['makeClaim', 'removeClaim'] as const) {
     it(`goes on where its peer died right after ${step}`, async () => {
