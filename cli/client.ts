@@ -168,11 +168,12 @@ function refusal(code: number, text: string, peer: PeerAccess): CommandFailure {
   }
   const { reason = '', details } = status as {
     reason?: string;
-    details?: { causes?: readonly { reason?: string; message?: string }[] };
+    details?: { causes?: readonly { reason?: string; message?: string; field?: string }[] };
   };
   const budget = details?.causes?.find((cause) => cause.reason === 'DisruptionBudget');
   const message = [status['message'], budget?.message].filter(Boolean).join(' ');
-  const known = { code, reason };
+  const fields = details?.causes?.flatMap(({ field }) => field ?? []) ?? [];
+  const known = { code, reason, ...(fields.length > 0 && { fields }) };
   if (code === 401) {
     return new CommandFailure(
       EXIT.refused,

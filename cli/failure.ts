@@ -23,6 +23,8 @@ export class CommandFailure extends Error {
 export interface ApiStatus {
   readonly code: number;
   readonly reason: string;
+  /** Those that it names as causes. */
+  readonly fields?: readonly string[];
 }
 
 /** A refusal by the API, or by a check in this program. */

@@ -154,13 +154,30 @@ async function bringBack(
     return 'is there, and gets its data';
   }
   if (!isDryRun && found === undefined) {
-    await client.json({ method: 'POST', path: pathOf(resource, namespace), body: object });
+    await writeBack(client, 'POST', pathOf(resource, namespace), object);
   } else if (!isDryRun) {
     const resourceVersion = found?.metadata?.resourceVersion;
     const body = { ...object, metadata: { ...object.metadata, resourceVersion } };
-    await client.json({ method: 'PUT', path, body });
+    await writeBack(client, 'PUT', path, body);
   }
   return found === undefined ? RESTORED : 'overwritten';
+}
+
+/** Rules get stricter from release to release. What was valid when it was stored comes back as it was. */
+async function writeBack(
+  client: Client,
+  method: 'POST' | 'PUT',
+  path: string,
+  body: object,
+): Promise<void> {
+  try {
+    await client.json({ method, path, body });
+  } catch (error) {
+    const { code, fields = [] } = asFailure(error).status ?? {};
+    if (code !== 422 || fields.length === 0) throw error;
+    const query = fields.map((field) => `excusedField=${encodeURIComponent(field)}`).join('&');
+    await client.json({ method, path: `${path}?${query}`, body });
+  }
 }
 
 /** Programs would find files that change under them. */

@@ -10,6 +10,7 @@ import { Readable } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.d.ts';
 import { lockFor, readBackupLabel, sealVolume } from '../../actors/index.ts';
+import type { Objects } from '../../actors/objects/objects.ts';
 import { createObjects } from '../../actors/objects/store/object-store.ts';
 import { backups } from '../../actors/peer/resources/skein-backups.ts';
 import { clientOf } from '../../cli/flight/flock.ts';
@@ -71,6 +72,7 @@ spec: { containers: [{ name: main, image: none }] }
 
 describe('backups from the command line', () => {
   let api: ApiServer;
+  let objects: Objects;
   let holds = true;
   let breaksOff = false;
   let isEndless = false;
@@ -79,6 +81,7 @@ describe('backups from the command line', () => {
 
   before(async () => {
     const store = createMemoryStore();
+    objects = createObjects(store);
     const put = (key: string, value: object) =>
       ({ type: 'put', key, value: JSON.stringify(value) }) as const;
     const success = [put('/skein/cluster', cluster), put('/skein/peers/here', member)];
@@ -91,7 +94,7 @@ describe('backups from the command line', () => {
     const source = {
       parts: {
         store,
-        objects: createObjects(store),
+        objects,
         zoneLog: { snapshot } as never,
         secretKeys: undefined,
       },
@@ -211,6 +214,31 @@ describe('backups from the command line', () => {
     assert.equal(await skein(colour), 'blue');
     const missing = await api.skein([...restore, 'configmap/settings', 'secret/none']);
     assert.match(missing.err, /does not have Secret none in namespace shop\. Nothing was changed/);
+  });
+
+  it('give back what was stored before a rule came, and say what is wrong with it', async () => {
+    const containers = [{ name: 'main', image: 'none', restartPolicy: 'never' }];
+    const ephemeralContainers = [{ name: 'look', image: 'none' }];
+    const metadata = { name: 'old', namespace: 'earlier' };
+    const pod = {
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata,
+      spec: { containers, ephemeralContainers },
+    };
+    await api.skein(['create', 'namespace', 'earlier']);
+    const skein = (...words: string[]): Promise<Ran> => api.skein([...words, '-n', 'earlier']);
+    const object = { ...pod, metadata: { ...metadata, uid: 'old' } };
+    assert.ok((await objects.write([{ type: 'create', kind: 'Pod', object }])).ok);
+    const file = ['old.backup', '--passphrase-file=passphrase'];
+    await api.skein(['backup', ...file]);
+    await skein('delete', 'pod/old');
+
+    const restored = await skein('restore', ...file, 'pod/old');
+    assert.equal(restored.out, 'pod/old restored\n', restored.err);
+    assert.match(restored.err, /kept, though no longer valid: spec.containers\[0\].restartPolicy/);
+    const policy = await skein('get', 'pod/old', '-o=jsonpath={.spec.containers[0].restartPolicy}');
+    assert.equal(policy.out, 'never');
   });
 
   /** The pod that has a claim for the command, which then ends. */

@@ -26,6 +26,7 @@ import { isObject } from '../request/body.ts';
 import { copyWarnings } from '../patch/apply/last-applied.ts';
 import { fieldValidation } from '../request/parameters.ts';
 import { checkOnlyDefault } from './default-class.ts';
+import { excuses } from './excused-fields.ts';
 import type { Seen } from './change.ts';
 import type { Written } from './managed-fields.ts';
 import type { StatusCause, StatusError } from '../status.ts';
@@ -63,8 +64,12 @@ function settled(exchange: Exchange, name: string, prepared: Prepared<KindId>): 
     return prepared.object;
   }
   if (prepared.reason === 'invalid') {
-    if (exchange.isDraft === true && prepared.object !== undefined) return prepared.object;
-    throw invalid(namesOf(exchange), name, prepared.errors.map(toCause));
+    const { object, errors } = prepared;
+    if (exchange.isDraft === true && object !== undefined) return object;
+    const warnings = object && excuses(exchange, object, errors);
+    if (warnings === undefined) throw invalid(namesOf(exchange), name, errors.map(toCause));
+    exchange.warnings.push(...warnings);
+    return object!;
   }
   if (exchange.route.verb === 'patch') throw invalidPatch(exchange, prepared.message);
   const { kind, version } = exchange.definition.names;

@@ -73,8 +73,9 @@ function bare(kind: KindId, object: KubernetesObject): KubernetesObject {
   }
 }
 
+/** No pod can be created with the containers that somebody added to look into it. */
 function withoutNode(pod: Pod): Pod {
-  const { nodeName: _node, ...spec } = pod.spec!;
+  const { nodeName: _node, ephemeralContainers: _added, ...spec } = pod.spec!;
   return { ...pod, spec };
 }
 

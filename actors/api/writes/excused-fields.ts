@@ -1,0 +1,33 @@
+// Lets an administrator write back what an earlier release stored, although rules that came since would refuse it.
+
+import type { KubernetesObject } from '../../kinds/kinds.ts';
+import { formatFieldError } from '../../kinds/rules/field-errors.ts';
+import type { FieldError } from '../../kinds/rules/field-errors.ts';
+import { isMaster } from '../authorization/authorizer.ts';
+import type { Exchange } from '../exchange.ts';
+import { namesOf } from '../exchange.ts';
+import { forbidden } from '../status.ts';
+
+/** Names one field, as a refusal has named it. May be repeated. */
+const PARAMETER = 'excusedField';
+
+/**
+ * The warnings that replace these errors, or undefined unless all are excused. Only what an update of a stored object
+ * may keep wrong can be: not its metadata, and no change that is forbidden. Throws 403.
+ */
+export function excuses(
+  exchange: Exchange,
+  object: KubernetesObject,
+  errors: readonly FieldError[],
+): readonly string[] | undefined {
+  const { request, definition, user } = exchange;
+  const fields = request.query.getAll(PARAMETER);
+  if (!errors.every(({ path }) => fields.includes(path))) return undefined;
+  const own = definition.stored.strategy.validate(object);
+  const bearable = new Set(own.map(formatFieldError));
+  const found = errors.map(formatFieldError);
+  if (!found.every((error) => bearable.has(error))) return undefined;
+  if (isMaster(user)) return found.map((error) => `kept, though no longer valid: ${error}`);
+  const why = `only an administrator may bring back what is no longer valid: ${found.join(', ')}`;
+  throw forbidden(namesOf(exchange), object.metadata?.name ?? '', why);
+}
