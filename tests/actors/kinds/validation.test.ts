@@ -205,6 +205,13 @@ const refusals: readonly Case[] = [
     /^spec\.volumes\[0\]\.hostPath: Forbidden: may not specify more than 1 volume type/,
   ],
   [
+    'an image volume without a name or a known policy',
+    'Pod',
+    podManifest({ volumes: [{ name: 'v', image: { pullPolicy: 'Often' } }] }),
+    /^spec\.volumes\[0\]\.image\.reference: Required value$/,
+    /^spec\.volumes\[0\]\.image\.pullPolicy: Unsupported value: "Often"/,
+  ],
+  [
     'requests above limits',
     'Pod',
     container({ resources: { requests: { cpu: 2 }, limits: { cpu: 1 } } }),

@@ -17,13 +17,13 @@ import { hasRuntimeClass, runtimeHandlerOf } from '../../../objects/runtime-hand
 import type { ContainerConfig, Mount } from '../driver/container-config.ts';
 import type { PodSandbox } from '../driver/container-driver.ts';
 import { containerCommand } from './container-environment.ts';
-import { imageMountsOf } from './container-images.ts';
 import type { VolumeImages } from './container-images.ts';
 import { podSharesOf, resourcesOf } from './container-resources.ts';
 import type { NodeMemory } from './container-resources.ts';
 import { podSecurityOf, securityOf } from './container-security.ts';
 import type { HeldImage } from '../../../objects/images/image-store.ts';
 import type { DnsConfig, HostPort, PodConfig, PodNamespaces } from '../driver/pod-config.ts';
+import { imageMountsOf } from './mounted-images.ts';
 import { cgroupParentOf } from './pod-cgroup.ts';
 import { dnsConfigOf } from './pod-dns.ts';
 import type { ClusterDns } from './pod-dns.ts';

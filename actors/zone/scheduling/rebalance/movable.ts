@@ -1,6 +1,5 @@
 // Which running pods may be moved at all: those that a controller replaces, that lose nothing, and whose owner is calm.
 
-import type { Volume } from 'kubernetes-types/core/v1.d.ts';
 import type { KindName, KubernetesObject, Stored } from '../../../kinds/kinds.ts';
 import { controllerOf } from '../../../kinds/meta/meta.ts';
 import { isPodActive, isPodAvailable } from '../../../kinds/pod/pod-status.ts';
@@ -14,11 +13,11 @@ type Pod = Stored<'Pod'>;
 export const SETTLED_SECONDS = 60;
 
 /** A pod with any other volume, or with a device, may keep something on its node. */
-const HARMLESS: readonly (keyof Volume)[] = ['configMap', 'secret', 'projected', 'downwardAPI'];
+const HARMLESS = ['configMap', 'secret', 'projected', 'downwardAPI', 'image'];
 
 const keepsNothing = ({ spec }: Pod): boolean =>
   (spec?.resourceClaims ?? []).length === 0 &&
-  (spec?.volumes ?? []).every((volume) => HARMLESS.some((type) => volume[type] !== undefined));
+  (spec?.volumes ?? []).every((volume) => HARMLESS.some((type) => type in volume));
 
 /** The sets that replace a pod with one that can be anywhere. */
 const SETS = ['ReplicaSet', 'ReplicationController'] as const;

@@ -2,7 +2,8 @@
 
 import assert from 'node:assert/strict';
 import type { PodSpec, Volume } from 'kubernetes-types/core/v1.d.ts';
-import { podImages } from '../../../../actors/kinds/pod/pod-images.ts';
+import { imageSourceOf, podImages } from '../../../../actors/kinds/pod/pod-images.ts';
+import { defaulted } from '../../../../actors/kinds/write-preparation.ts';
 import { imageMounter } from '../../../../actors/node/containers/cri/image-mounts.ts';
 import { mountWords } from '../../../../actors/node/containers/cri/snapshot-mount.ts';
 import { scriptedPod } from './scripted-pod.ts';
@@ -62,6 +63,17 @@ describe('the image of a volume', () => {
       'ErrImageNeverPull: Container image "model:1" is not present with pull policy of Never',
     );
     assert.match(states(mounting(volume('a', 'No Name')), 0), /^InvalidImageName: .*"No Name"/);
+  });
+
+  it('has the policy that its tag suggests, unless it names one', () => {
+    const spec = mounting(
+      volume('a', 'model'),
+      volume('b', 'model:1'),
+      volume('c', 'model', 'Never'),
+    );
+    const volumes = defaulted('Pod', { spec }).spec!.volumes!.slice(0, 3);
+    const policies = volumes.map((one) => imageSourceOf(one)?.pullPolicy);
+    assert.deepEqual(policies, ['Always', 'IfNotPresent', 'Never']);
   });
 
   it('is among those that a machine keeps for the pod', () => {
