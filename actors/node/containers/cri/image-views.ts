@@ -52,11 +52,12 @@ export function createImageViews(options: ImageViewOptions): ImageViews {
 
   const show = async (podUid: string, image: string): Promise<string> => {
     const name = image.replace(':', '-');
+    // First, for a directory whose snapshot has no name could never be closed.
+    const snapshot = await snapshotOf(podUid, name);
     // Other users of the machine must not reach the programs of an image that run as root.
     await mkdir(join(directory, podUid, name), { recursive: true, mode: 0o700 });
     const root = await realpath(join(directory, podUid, name));
     if ((await mountsBelow(root)).includes(root)) return root;
-    const snapshot = await snapshotOf(podUid, name);
     const parent = await layersOf(client, image);
     const made = await containerd.call('view', { ...snapshot, parent, labels: KEPT });
     const isKnown = !made.ok && made.error.code === 'already-exists';
