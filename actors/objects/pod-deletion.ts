@@ -10,7 +10,7 @@ const DEFAULT_GRACE_SECONDS = 30;
 /**
  * The write that deletes `pod`. It is as if a client did it: a pod without a node or with a grace period of zero is
  * deleted at once. Others get a deletion timestamp, and their node ends and deletes them. It releases their resources
- * in any case.
+ * in any case, also of those that were deleted at once (node/containers/containers-room.ts).
  */
 export function podDeletion(pod: Pod, nowMs: number): ObjectWrite {
   // With a grace period of zero, a successor may start before the node has ended this one.

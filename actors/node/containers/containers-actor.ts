@@ -33,6 +33,7 @@ import type {
   Doing,
 } from './containers-state.ts';
 import { offerRoom, resized, resizePod, resizePromised } from './containers-resizing.ts';
+import { freeRoom, roomFreed } from './containers-room.ts';
 import {
   mirrorChanged,
   mirrored,
@@ -97,6 +98,7 @@ export const containersActor: Actor<ContainersMessage, ContainersState, Containe
       pods: new Map(),
       dirty: new Set(),
       isWriting: false,
+      isFreeing: false,
       batchLimit: BATCH_LIMIT,
       failures: 0,
       news: [],
@@ -175,6 +177,10 @@ function handle(state: ContainersState, message: ContainersMessage, ctx: Doing):
       return leave(state, message.uid, ctx);
     case 'left':
       return left(state, message.uid, message.outcome, ctx);
+    case 'free-room':
+      return freeRoom(state, ctx);
+    case 'room-freed':
+      return roomFreed(state, message.outcome, ctx);
     case 'seek-orphans':
       return ctx.run(
         () => state.store.barrier(BARRIER_MS),
@@ -228,6 +234,7 @@ function opened(
     if (!state.pods.has(pod.metadata?.uid ?? '') && !isMirror(pod)) adopt(state, pod, ctx);
   }
   readStatics(state, ctx);
+  freeRoom(state, ctx);
   if (state.found.size > 0 || state.volumes !== undefined) ctx.self.tell({ type: 'seek-orphans' });
   ctx.after('inspect', INSPECT_MS, { type: 'inspect' });
 }
@@ -344,7 +351,9 @@ function awaitedChanged({ objects, pods }: ContainersState, { key }: ObjectChang
 /** The pod was force-deleted or is bound elsewhere, so it must no longer run here. */
 function gone(state: ContainersState, pod: Stored<'Pod'>, uid: string, ctx: Doing): void {
   const entry = state.pods.get(uid);
-  if (entry === undefined || entry.isGone) return;
+  if (entry === undefined)
+    return pod.spec?.nodeName === state.nodeName ? freeRoom(state, ctx) : undefined;
+  if (entry.isGone) return;
   entry.isGone = true;
   if (hasEnded(entry)) return ctx.self.tell({ type: 'leave', uid });
   entry.ref.tell({ type: 'happened', event: { type: 'end', graceMs: graceMsOf(pod) } });

@@ -6,6 +6,7 @@ import { allocationKey, releaseTransaction } from '../../objects/allocation.ts';
 import { isStaticUid } from '../../kinds/pod/mirror-pod.ts';
 import { endPod } from './found-pods.ts';
 import type { FoundPod } from './pod/pod-adoption.ts';
+import { freeRoom } from './containers-room.ts';
 import { hasEnded, isHere, retryMs, RETRY_LIMIT_MS } from './containers-state.ts';
 import type { ContainersState, Doing } from './containers-state.ts';
 
@@ -68,6 +69,7 @@ export function left(
   state.pods.delete(uid);
   state.dirty.delete(uid);
   ctx.stop(entry.ref);
+  freeRoom(state, ctx);
 }
 
 /** Now this peer knows which of the pods that it found here no longer exist in the zone. */
@@ -127,6 +129,7 @@ export function orphanEnded(
 ): void {
   if (outcome.ok) {
     state.found.delete(uid);
+    freeRoom(state, ctx);
     // A static pod with a changed manifest may be waiting for this end.
     if (isStaticUid(uid)) ctx.self.tell({ type: 'read-statics' });
     return;

@@ -50,6 +50,8 @@ export type ContainersMessage =
   | { readonly type: 'events-written'; readonly outcome: Result<unknown> }
   | { readonly type: 'leave'; readonly uid: string }
   | { readonly type: 'left'; readonly uid: string; readonly outcome: Result<unknown> }
+  | { readonly type: 'free-room' }
+  | { readonly type: 'room-freed'; readonly outcome: Result<unknown> }
   | { readonly type: 'seek-orphans' }
   | { readonly type: 'caught-up'; readonly outcome: Result<unknown> }
   | { readonly type: 'orphan-ended'; readonly uid: string; readonly outcome: Result<unknown> }
@@ -126,6 +128,8 @@ export interface ContainersState extends ContainersArgs {
   /** Pods whose status may differ from the one in the store. */
   readonly dirty: Set<string>;
   isWriting: boolean;
+  /** Whether deleted pods are being taken out of the node's record. */
+  isFreeing: boolean;
   batchLimit: number;
   failures: number;
   readonly news: { readonly uid: string; readonly news: PodNews }[];

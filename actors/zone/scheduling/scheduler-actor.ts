@@ -4,7 +4,8 @@
 //   idle ---------------> decide -> writing ----------------------> idle
 //                            (nothing is assumed that is not committed)
 
-import type { Store } from '../../../consensus/index.ts';
+import { prefixEnd } from '../../../consensus/index.ts';
+import type { Store, WatchEvent } from '../../../consensus/index.ts';
 import type { Mesh } from '../../../mesh/index.ts';
 import type { Actor, Context, Result } from '../../../runtime/index.ts';
 import { unreachable } from '../../../runtime/index.ts';
@@ -15,7 +16,7 @@ import { runtimeClassFounding } from './runtime-class-founder.ts';
 import type { DutyDefinition, Fence } from '../duties/duty.ts';
 import { WORK_SUPERVISION, fenceCompare, workName } from '../duties/duty.ts';
 import { noteWrites } from '../duties/notes.ts';
-import { allocationKey } from '../../objects/allocation.ts';
+import { allocationKey, ALLOCATIONS_PREFIX } from '../../objects/allocation.ts';
 import type { ObjectChange, Objects, ObjectView } from '../../objects/objects.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { jobOf } from '../../kinds/batch/batch-wishes.ts';
@@ -60,7 +61,7 @@ const DEVICE_KINDS = ['DeviceClass', 'DeviceTaintRule', 'ResourceClaim', 'Resour
 
 export interface SchedulerArguments {
   readonly objects: Objects;
-  readonly store: Pick<Store, 'view'>;
+  readonly store: Pick<Store, 'view' | 'watch'>;
   readonly mesh: Pick<Mesh, 'member' | 'memberNamed'>;
   readonly fence: Fence;
 }
@@ -136,6 +137,9 @@ function podChanged(
   return object === undefined && isReleased ? 'stir' : 'quiet';
 }
 
+const hasShrunk = ({ type, kv, previous }: WatchEvent): boolean =>
+  type === 'delete' || kv.value.length < (previous?.value.length ?? 0);
+
 function start(args: SchedulerArguments, ctx: SchedulerContext): SchedulerState {
   const { view } = args.objects;
   const lines: Lines = { jobs: createJobQueue(), others: createPodQueue() };
@@ -156,7 +160,7 @@ function start(args: SchedulerArguments, ctx: SchedulerContext): SchedulerState 
     if (!isAwake) ctx.self.tell({ type: 'work' });
     isAwake = true;
   };
-  const unsubscribe = view.watch(
+  const stopObjects = view.watch(
     ['Node', 'Pod', 'Namespace', 'Job', ...STORAGE_KINDS, ...DEVICE_KINDS],
     (change) => {
       const isCompany = census.follow(change);
@@ -174,6 +178,19 @@ function start(args: SchedulerArguments, ctx: SchedulerContext): SchedulerState 
       if (isEager || (isNews && others.resting() + jobs.size() > 0)) wake();
     },
   );
+  // A node frees the room of some pods only after they are gone, and no object changes then.
+  const records = [ALLOCATIONS_PREFIX, prefixEnd(ALLOCATIONS_PREFIX)] as const;
+  const stopRecords = args.store.watch(...records, args.store.view.revision(), {
+    events: (_revision, events) => {
+      if (others.resting() + jobs.size() === 0 || !events.some(hasShrunk)) return;
+      others.stir();
+      jobs.stir();
+      wake();
+    },
+    // Pods are tried again after their longest rest in any case.
+    ended: () => undefined,
+  });
+  const unsubscribe = (): void => [stopObjects, stopRecords].forEach((stop) => stop());
   for (const pod of view.list('Pod')) {
     if (isNominated(pod)) nominated.add(workKey(pod.metadata?.namespace, pod.metadata?.name));
     if (isPending(pod)) addPod(lines, view, pod);
@@ -350,7 +367,7 @@ export const schedulerActor: Actor<SchedulerMessage, SchedulerState, SchedulerAr
  * restarts from the view, at most five times a minute.
  */
 export function schedulingDuties(
-  store: Pick<Store, 'view'>,
+  store: Pick<Store, 'view' | 'watch'>,
   objects: Objects,
   mesh: Pick<Mesh, 'member' | 'memberNamed'>,
 ): readonly DutyDefinition[] {

@@ -17,7 +17,7 @@ import { AWAITING_FENCE, FENCE_UNKNOWN, isSingleWriter } from '../../../kinds/po
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
 import { OUT_OF_SERVICE } from '../../../objects/storage/volume-holders.ts';
 import { podDeletion } from '../../../objects/pod-deletion.ts';
-import { releasePods } from '../pod-release.ts';
+import { releasePods } from '../../../objects/pod-release.ts';
 import { awaitingFence, fenceCertainty, noLease, noLongerAwaiting } from './fence-certainty.ts';
 import { isLost } from './node-judgement.ts';
 import { datedNode, evictionDueMs } from './tolerance.ts';

@@ -131,6 +131,7 @@ describe('the containers actor', () => {
       restartPolicy: 'Never',
     });
     const web = await world.bind('web', {});
+    const other = await world.bind('other', {});
     const holders = (): string[] =>
       Object.keys(readAllocation(world.store.view.get(allocationKey('node-a'))));
     const held = { cpuMillis: 1, memoryBytes: 1, hostPorts: [] };
@@ -140,15 +141,29 @@ describe('the containers actor', () => {
         {
           type: 'put',
           key: allocationKey('node-a'),
-          value: JSON.stringify({ [job]: held, [web]: held, other: held }),
+          value: JSON.stringify({ [job]: held, [web]: held, [other]: held }),
         },
       ],
     });
     assert.ok(await world.until(() => world.pod('job')?.status?.phase === 'Succeeded'));
-    assert.deepEqual(holders(), [web, 'other']);
+    assert.deepEqual(holders(), [web, other]);
     await world.edit('web', markDeleted);
     assert.ok(await world.until(() => world.pod('web') === undefined));
-    assert.deepEqual(holders(), ['other']);
+    assert.deepEqual(holders(), [other]);
+    await world.remove('other');
+    assert.ok(await world.until(() => holders().length === 0));
+    assert.deepEqual(world.host.running(), []);
+  });
+
+  it('gives back the room of pods that were deleted while it was away', async () => {
+    const web = await world.bind('web', {});
+    const key = allocationKey('node-a');
+    const held = { cpuMillis: 1, memoryBytes: 1, hostPorts: [] };
+    const value = JSON.stringify({ gone: held, [web]: held });
+    world.store.apply({ compare: [], success: [{ type: 'put', key, value }] });
+    world.boot();
+    const holders = (): string => Object.keys(readAllocation(world.store.view.get(key))).join();
+    assert.ok(await world.until(() => holders() === web));
   });
 
   it('ends a deleted pod within its grace, then lets go of it in the store', async () => {

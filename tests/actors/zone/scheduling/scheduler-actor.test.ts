@@ -217,13 +217,10 @@ describe('scheduling/scheduler-actor', () => {
       await pass();
       assert.equal(looks, before, `${name} held no room`);
     }
-    store.apply({
-      compare: [],
-      success: [
-        { type: 'delete', key: podKey('running') },
-        { type: 'delete', key: allocationKey('one') },
-      ],
-    });
+    // Its node frees the room when the pod has long been gone.
+    write('delete', podKey('running'), {});
+    await pass();
+    write('delete', allocationKey('one'), {});
     await pass();
     assert.ok(looks > before);
     assert.ok(store.view.get(podKey('first'))!.value.includes('"nodeName":"one"'));

@@ -1,11 +1,11 @@
-// Removes several pods from their node's allocation record, in the transaction that deletes them.
+// Removes several pods from their node's allocation record, in the transaction that deletes them or after it.
 
-import type { StoreView, Transaction } from '../../../consensus/index.ts';
-import { allocationKey, readAllocation } from '../../objects/allocation.ts';
+import type { StoreView, Transaction } from '../../consensus/index.ts';
+import { allocationKey, readAllocation } from './allocation.ts';
 
 /** What the transaction that deletes these pods must also do to their allocation record; empty when they hold nothing. */
 export function releasePods(
-  records: StoreView,
+  records: Pick<StoreView, 'get'>,
   node: string,
   uids: readonly string[],
 ): Pick<Transaction, 'compare' | 'success'> {
