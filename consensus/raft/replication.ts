@@ -53,7 +53,8 @@ export function appendAsLeader(
 /** Sends what is due. Called once per Ready, so that everything since the last one is sent together. */
 export function sendDue(core: RaftCore): void {
   core.isSendDue = false;
-  if (startReadRound(core)) broadcastHeartbeat(core);
+  // Only voters confirm a read, so its cost does not grow with the zone.
+  if (startReadRound(core)) sendHeartbeats(core, (id) => isVoter(core.conf, id));
   for (const [id, progress] of core.progress) {
     if (id === core.config.id) continue;
     const isCommitDue = canBumpCommit(progress, core.apply.commit);
@@ -115,10 +116,17 @@ function sendSnapshot(core: RaftCore, to: ReplicaId, progress: Progress): boolea
   return true;
 }
 
-/** Tells members that this term has a leader, and up to which index they may commit. */
 export function broadcastHeartbeat(core: RaftCore): void {
+  sendHeartbeats(core, (id, progress) => !isSpared(core, id, progress));
+}
+
+/** Tells members that this term has a leader, and up to which index they may commit. */
+function sendHeartbeats(
+  core: RaftCore,
+  isDue: (id: ReplicaId, progress: Progress) => boolean,
+): void {
   for (const [id, progress] of core.progress) {
-    if (id === core.config.id || isSpared(core, id, progress)) continue;
+    if (id === core.config.id || !isDue(id, progress)) continue;
     // Limited to the index that surely matches, since the end of its log may be another leader's.
     const commit = Math.min(progress.match, core.apply.commit);
     const readRound = core.reads.round;
