@@ -239,7 +239,8 @@ export const dutyActor: Actor<DutyMessage, DutyState, DutySeat> = {
       ended: wake,
     });
     const stopMembers = seat.mesh.onMember((event) => {
-      if (event.type === 'status') wake();
+      // A lock that is held stays where it is, whoever comes and goes.
+      if (event.type === 'status' && view.get(key) === undefined) wake();
     });
     const stopNeed = seat.definition.need?.watch(wake);
     wake();
