@@ -16,6 +16,7 @@ import {
 import { createFactsTalk } from './facts/facts-talk.ts';
 import { createFailureDetector } from './membership/failure-detector.ts';
 import type { GossipMessage } from './gossip-message.ts';
+import { createLag } from './lag.ts';
 import { lookForMember, onFound } from './links/finding.ts';
 import { cutLink, cutRevoked, knock, onLink } from './links/link-changes.ts';
 import { createLinks, keepLinks } from './links/link-keeping.ts';
@@ -75,10 +76,12 @@ function start(args: MeshArgs, ctx: MeshContext): MeshState {
     const near = others.filter((peer) => overlay.areNear(target, peer));
     return [...near, ...others.filter((peer) => !near.includes(peer))];
   };
+  const lag = createLag();
   const state: MeshState = {
     ...args,
     membership,
-    detector: createFailureDetector(timing, ctx.random, helpersFor),
+    lag,
+    detector: createFailureDetector(timing, ctx.random, helpersFor, lag.steps),
     overlay,
     outlook: createOutlook(timing),
     links,
@@ -254,6 +257,8 @@ function onDue(
 function excuseStall(state: MeshState, dueMs: number, ctx: MeshContext): void {
   const nowMs = ctx.clock.monotonicMs();
   const lateMs = nowMs - Math.max(dueMs, state.stalledMs);
+  // A single long pause says nothing of the time after it.
+  state.lag.note(Math.min(lateMs, state.timing.stallMs / 2));
   if (lateMs < state.timing.stallMs) return;
   state.stalledMs = nowMs;
   state.detector.stalled();

@@ -13,6 +13,7 @@ import { encodeGossip } from './gossip-message.ts';
 import type { GossipMessage, Hint } from './gossip-message.ts';
 import type { HintBudget } from './facts/hint-budget.ts';
 import type { MemberUpdate } from './membership/member-claim.ts';
+import type { Lag } from './lag.ts';
 import type { Membership } from './membership/membership.ts';
 import type { MeshView } from './mesh-view.ts';
 import type { NodeFacts } from './mesh.ts';
@@ -118,6 +119,7 @@ export type MeshContext = Context<MeshMessage>;
 
 export interface MeshState extends MeshArgs {
   readonly membership: Membership;
+  readonly lag: Lag;
   readonly detector: FailureDetector;
   readonly overlay: Overlay;
   readonly outlook: OutlookTracker;

@@ -48,7 +48,7 @@ export function openExchange(state: MeshState, peer: PeerId): void {
 
 /** Schedules the next round, sooner when much is new; a third of jitter keeps peers out of step. */
 export function timeExchange(state: MeshState, ctx: MeshContext): void {
-  const paceMs = state.talk.paceMs(state.timing);
+  const paceMs = state.talk.paceMs(state.timing) * (1 + state.lag.steps());
   const restedMs = Math.min(paceMs, state.talk.restedMs(ctx.clock.monotonicMs()));
   schedule(ctx, 'facts', (paceMs - restedMs) * (0.67 + ctx.random.float() * 0.33));
 }

@@ -99,11 +99,15 @@ interface Relay {
   readonly dueMs: number;
 }
 
-/** `helpersFor` lists linked peers other than `target` that may reach it, the most likely first. */
+/**
+ * `helpersFor` lists linked peers other than `target` that may reach it, the most likely first. This peer's health is
+ * never better than `lag` says.
+ */
 export function createFailureDetector(
   timing: MeshTiming,
   random: Random,
   helpersFor: (target: PeerId) => readonly PeerId[],
+  lag: () => number = () => 0,
 ): FailureDetector {
   const probes = new Map<number, Probe>();
   const targets = new Set<PeerId>();
@@ -113,7 +117,8 @@ export function createFailureDetector(
   let health = 0;
   let doubter: { readonly by: PeerId; readonly atMs: number } | undefined;
 
-  const scaled = (ms: number): number => ms * (1 + health);
+  const healthNow = (): number => Math.max(health, lag());
+  const scaled = (ms: number): number => ms * (1 + healthNow());
   const worsen = (): void => {
     health = Math.min(HEALTH_WORST, health + 1);
   };
@@ -265,6 +270,6 @@ export function createFailureDetector(
       if (isSecond) worsen();
     },
     stranded: worsen,
-    health: () => health,
+    health: healthNow,
   };
 }

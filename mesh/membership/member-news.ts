@@ -25,5 +25,5 @@ export function tellNews(state: MeshState, ctx: MeshContext): void {
   }
   if (state.news.isEmpty()) return;
   state.isNewsTimed = true;
-  schedule(ctx, 'news', gossipIntervalMs);
+  schedule(ctx, 'news', gossipIntervalMs * (1 + state.lag.steps()));
 }
