@@ -185,6 +185,24 @@ describe('thesis 6.4, reads', () => {
     ]);
   });
 
+  it('ask no learner', () => {
+    const raft = createLeader();
+    const accepted = { type: 'append-accepted', from: 3, to: 1, term: 2 } as const;
+    pump(raft);
+    raft.step({ ...accepted, index: 2 });
+    pump(raft);
+    raft.proposeConfChange({ transition: 'auto', steps: [{ type: 'add-learner', id: 4 }] });
+    pump(raft);
+    raft.step({ ...accepted, index: 3 });
+    pump(raft);
+    assert.deepEqual(raft.status().conf.learners, [4]);
+    assert.ok(raft.readIndex(11).accepted);
+    assert.deepEqual(
+      find(pump(raft), 'heartbeat').map(({ to }) => to),
+      [2, 3],
+    );
+  });
+
   it('that are in no hurry go with the next heartbeat, and none is sent for them', () => {
     const raft = createLeader({ heartbeatTicks: 2, learnerHeartbeatTicks: 2 });
     pump(raft);
