@@ -408,6 +408,7 @@ const faults: Readonly<Record<string, Faults | string>> = {
   'actors/zone/admission/file-kubeconfig.ts': files,
   'actors/zone/admission/x509-authority.ts': 'actors/zone/admission/x509-authority.test.ts',
   'actors/objects/store/sealing/secret-cipher.ts': 'actors/objects/sealing-store.test.ts',
+  'actors/objects/x509-library.ts': 'nothing of the outside fails here',
   'actors/zone/backup/backup-cipher.ts': 'actors/zone/backup/backup-file.test.ts',
   'actors/zone/backup/places/': 'actors/zone/backup/places.test.ts',
   'actors/api/audit/places/': 'actors/api/audit/audit-places.test.ts',
