@@ -47,10 +47,23 @@ export function createAuditFile(
     return { handle, size: (await handle.stat()).size };
   };
 
+  const isOld = (name: string): boolean => name.startsWith(`${stem}-`) && name.endsWith(ending);
+  const newestFirst = async () => (await readdir(folder)).filter(isOld).toSorted().toReversed();
+
+  /** Later than that of all old files, so that none is replaced within one millisecond or by a clock set back. */
+  const nextTimeMs = async (): Promise<number> => {
+    const times = (await newestFirst()).map((name) =>
+      Date.parse(
+        name
+          .slice(stem.length + 1, name.length - ending.length)
+          .replace(/T(\d\d)-(\d\d)-/, 'T$1:$2:'),
+      ),
+    );
+    return Math.max(clock.wallMs(), (times.find(Number.isFinite) ?? 0) + 1);
+  };
+
   const tidy = async (): Promise<void> => {
-    const isOld = (name: string): boolean => name.startsWith(`${stem}-`) && name.endsWith(ending);
-    const old = (await readdir(folder)).filter(isOld).toSorted().toReversed();
-    for (const [i, name] of old.entries()) {
+    for (const [i, name] of (await newestFirst()).entries()) {
       const at = join(folder, name);
       const isExpired = ageMs > 0 && clock.wallMs() - (await stat(at)).mtimeMs > ageMs;
       if (isExpired || (count > 0 && i >= count)) await unlink(at);
@@ -58,7 +71,7 @@ export function createAuditFile(
   };
 
   const putAside = async (): Promise<void> => {
-    const time = new Date(clock.wallMs()).toISOString().replaceAll(':', '-');
+    const time = new Date(await nextTimeMs()).toISOString().replaceAll(':', '-');
     await file?.handle.close();
     file = undefined;
     await rename(path, join(folder, `${stem}-${time}${ending}`));

@@ -35,9 +35,10 @@ describe('the places of audit events', () => {
     const log = createRingLogger(clock);
     const path = join(folder, 'audit.log');
     const line = JSON.stringify(event('1')).length + 1;
+    const standing = { ...clock, wallMs: () => Date.UTC(2026, 0) };
     for (const id of ['1', '2', '3', '4', '5']) {
       // Each time as after a new start of the peer.
-      const file = createAuditFile({ path, sizeBytes: line, count: 2, ageMs: 0 }, clock, log);
+      const file = createAuditFile({ path, sizeBytes: line, count: 2, ageMs: 0 }, standing, log);
       file.write(event(id));
       await file.close();
     }
