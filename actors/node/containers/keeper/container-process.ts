@@ -19,8 +19,9 @@ import type { Ending, FirstProcess } from './first-process.ts';
 import type { KeeperConfig, ProcessConfig } from './keeper-protocol.ts';
 import { openLogFile } from './log-file.ts';
 import type { LogFile } from './log-file.ts';
+import { containerId } from './pod-files.ts';
 import { writeRecord } from './record-file.ts';
-import { kill, killStrays, markOf } from './stray-processes.ts';
+import { kill, killStrays } from './stray-processes.ts';
 
 /** A process that escaped all kills may keep the pipes open, so the keeper waits only this long for further output. */
 const OUTPUT_WAIT_MS = 1_000;
@@ -94,7 +95,7 @@ export function keepContainerProcess(
       ending.exitCode !== 0 && config.group !== undefined && memoryKills(config.group.path) > 0;
     // As in any container, the end of the first process ends all others.
     kill(-pid, 'SIGKILL');
-    killStrays(markOf(keeper.podUid, instance));
+    killStrays(containerId(keeper.podUid, instance));
     await restOfOutput(pipes);
     closePipes(pipes);
     attachments.end();

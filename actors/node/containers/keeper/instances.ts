@@ -14,9 +14,10 @@ import {
 } from './first-process.ts';
 import type { FirstProcess } from './first-process.ts';
 import type { InstanceStatus, KeeperConfig, ProcessConfig } from './keeper-protocol.ts';
+import { containerId } from './pod-files.ts';
 import { identityOf, isAlive } from './process-identity.ts';
 import { claimRecord, readRecord, readRecordIfWhole, writeRecord } from './record-file.ts';
-import { kill, killStrays, markOf } from './stray-processes.ts';
+import { kill, killStrays } from './stray-processes.ts';
 
 /** The directory of instances in the pod's directory. */
 export const INSTANCES = 'instances';
@@ -76,7 +77,7 @@ export function createInstances(
           | ProcessConfig
           | undefined;
         const first = mayGoOn && process !== undefined ? leftFirstProcess(directory) : undefined;
-        if (first === undefined) settleAbandoned(directory, markOf(config.podUid, instance));
+        if (first === undefined) settleAbandoned(directory, containerId(config.podUid, instance));
         else keep({ instance, directory, config: process! }, first);
       }
     },
@@ -86,7 +87,12 @@ export function createInstances(
       if (process === undefined) throw new Error(`no instance "${instance}" was created`);
       // Only the process that created the claim may start the instance, even if it died before it could report that.
       if (!claimRecord(join(directory, 'claim.json'), identityOf(globalThis.process.pid))) return;
-      const first = startFirstProcess(config, directory, process, markOf(config.podUid, instance));
+      const first = startFirstProcess(
+        config,
+        directory,
+        process,
+        containerId(config.podUid, instance),
+      );
       keep({ instance, directory, config: process }, first);
     },
     stop: (instance, graceMs, done) => {

@@ -1,9 +1,12 @@
-// The names of the files that a peer and a keeper share in a pod's directory.
+// The names that a peer and a keeper share: of the files in a pod's directory, and of its containers.
 
 export const KEEPER_CONFIG = 'keeper.json';
 export const KEEPER_SOCKET = 'keeper.sock';
 /** Exists while the pod has a deadline, and names the process of its fuse. */
 export const FUSE_RECORD = 'fuse.json';
+
+/** Also the mark in the environment of the container's processes. */
+export const containerId = (podUid: string, instance: string): string => `${podUid}/${instance}`;
 
 /** The claim of the only keeper of this generation. The next generation may start when that process has ended. */
 export const claimName = (generation: number): string => `keeper.${generation}.claim`;

@@ -6,8 +6,6 @@ import { statFields } from './process-identity.ts';
 /** An environment variable of every process of an instance: `POD_UID/INSTANCE`. */
 export const INSTANCE_VARIABLE = 'SKEIN_INSTANCE';
 
-export const markOf = (podUid: string, instance: string): string => `${podUid}/${instance}`;
-
 /**
  * New processes may appear during each scan. If several rounds are not enough, it is a fork bomb that is too fast to
  * stop here.

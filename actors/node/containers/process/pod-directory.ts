@@ -12,7 +12,7 @@ import type { PodConfig } from '../driver/pod-config.ts';
 import type { ContainerExit, ContainerStatus, ServedPort } from '../driver/container-driver.ts';
 import { INSTANCES } from '../keeper/instances.ts';
 import type { KeeperConfig, ProcessConfig } from '../keeper/keeper-protocol.ts';
-import { KEEPER_CONFIG } from '../keeper/pod-files.ts';
+import { containerId, KEEPER_CONFIG } from '../keeper/pod-files.ts';
 import { readRecord, readRecordIfWhole, writeRecord } from '../keeper/record-file.ts';
 import { letGoAll, letGoTo } from '../../../objects/logs/log-inbox.ts';
 import type { LogInbox } from '../../../objects/logs/log-inbox.ts';
@@ -50,8 +50,6 @@ export interface PodDirectory {
 
 /** The instance's part of a container id; the names of containers cannot contain underscores. */
 export const instanceOf = (name: string, attempt: number): string => `${name}_${attempt}`;
-
-export const containerId = (podUid: string, instance: string): string => `${podUid}/${instance}`;
 
 /** The uid is used as a directory's name, so unsafe ones are refused. */
 export const isPodUid = (uid: string): boolean => /^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$/.test(uid);
