@@ -20,7 +20,10 @@ import type { Note } from './steady-customers.ts';
 
 const HOST = 'web.example.org';
 const [CLUSTER_ADDRESS, POOL, NODE_PORT] = ['10.96.0.50', '10.90.0.200', 30_080];
-/** Ends once nobody has come for a while: on a busy machine, it may take long until all know that it is about to. */
+/**
+ * Ends once nobody has come for a while: on a busy machine, it may take long until all know that it is about to. It
+ * does not wait long for a connection that asks nothing, whose other end may have gone without a word.
+ */
 const SERVER = `
 let [lastMs, isEnding] = [0, false];
 const server = require('node:http').createServer(({ url }, answer) => {
@@ -31,7 +34,11 @@ const server = require('node:http').createServer(({ url }, answer) => {
 server.listen(8080);
 process.on('SIGTERM', () => {
   [lastMs, isEnding] = [Date.now(), true];
-  setInterval(() => Date.now() - lastMs > 4000 && server.close(() => process.exit()), 100);
+  setInterval(() => {
+    const quietMs = Date.now() - lastMs;
+    if (quietMs > 20000) process.exit();
+    if (quietMs > 4000 && server.listening) server.close(() => process.exit());
+  }, 100);
 });`;
 
 function manifest(image: string, notes: string): string {
