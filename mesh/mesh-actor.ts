@@ -77,17 +77,19 @@ function start(args: MeshArgs, ctx: MeshContext): MeshState {
     return [...near, ...others.filter((peer) => !near.includes(peer))];
   };
   const lag = createLag();
+  const known = createFacts({ self, incarnation, signer: args.signer, accepts });
+  const isStarting = (peer: PeerId): boolean => known.get(peer).isStarting === true;
   const state: MeshState = {
     ...args,
     membership,
     lag,
-    detector: createFailureDetector(timing, ctx.random, helpersFor, lag.steps),
+    detector: createFailureDetector(timing, ctx.random, { helpersFor, lag: lag.steps, isStarting }),
     overlay,
     outlook: createOutlook(timing),
     links,
     news: createDissemination(),
     questions: new Map(),
-    known: createFacts({ self, incarnation, signer: args.signer, accepts }),
+    known,
     talk: createFactsTalk(),
     addresses: new Map(args.bookEntries.map((entry) => [entry.peer, entry])),
     isNewsTimed: false,

@@ -176,7 +176,7 @@ export function setFacts(state: MeshState, facts: NodeFacts, ctx: MeshContext): 
   if (keys.length === 0) return;
   talk.rumors.add(transport.self);
   onNews(state, { changed: [{ peer: transport.self, keys }] }, ctx);
-  if (!isUrgent(keys)) return;
+  if (!isUrgent(keys, known.get(transport.self))) return;
   publishFacts(state, before, ctx);
   if (talk.restedMs(ctx.clock.monotonicMs()) >= state.timing.factsHotMs) exchangeFacts(state, ctx);
 }
@@ -213,7 +213,7 @@ function onNews(
   for (const { peer, keys } of changed) {
     const member = memberOf(state, peer);
     if (member !== undefined) state.view.put({ type: 'facts', member, keys });
-    state.talk.stir(keys);
+    state.talk.stir(isUrgent(keys, state.known.get(peer)));
   }
   if (changed.length > 0) timeExchange(state, ctx);
 }

@@ -3,6 +3,7 @@
 import type { FactsVersion } from './signed-facts.ts';
 import { createRumors } from './rumors.ts';
 import type { Rumors } from './rumors.ts';
+import type { NodeFacts } from '../mesh.ts';
 import type { MeshTiming } from '../timing.ts';
 import type { PeerId } from '../transport.ts';
 
@@ -34,8 +35,8 @@ const COMPARISON_MS = 300;
 
 export interface FactsTalk {
   readonly rumors: Rumors;
-  /** Call this when facts changed here or were received. */
-  readonly stir: (keys: readonly string[]) => void;
+  /** Call this when facts changed here or were received; `isHot` if the change is urgent. */
+  readonly stir: (isHot: boolean) => void;
   /** Starts a round and returns how many peers to contact. */
   readonly round: (nowMs: number) => number;
   /** The time until the next round. */
@@ -56,7 +57,9 @@ export interface FactsTalk {
   readonly trusts: (peer: PeerId, nowMs: number) => boolean;
 }
 
-export function isUrgent(keys: readonly string[]): boolean {
+/** A peer that starts says many things one after the other. They go round quickly once, when it has started. */
+export function isUrgent(keys: readonly string[], facts: NodeFacts): boolean {
+  if (facts.isStarting === true) return keys.includes('isStarting');
   return keys.some((key) => !CALM_KEYS.has(key));
 }
 
@@ -70,16 +73,15 @@ export function createFactsTalk(): FactsTalk {
 
   return {
     rumors,
-    stir: (keys) => {
-      if (isUrgent(keys)) hotRounds = HOT_ROUNDS;
+    stir: (isHot) => {
+      if (isHot) hotRounds = HOT_ROUNDS;
       warmRounds = WARM_ROUNDS;
     },
     round: (nowMs) => {
-      const isQuiet = hotRounds === 0 && warmRounds === 0 && rumors.isEmpty();
       if (hotRounds > 0) hotRounds -= 1;
       else if (rumors.isEmpty()) warmRounds = Math.max(0, warmRounds - 1);
       roundMs = nowMs;
-      return isQuiet ? IDLE_FANOUT : NEWS_FANOUT;
+      return rumors.isEmpty() ? IDLE_FANOUT : NEWS_FANOUT;
     },
     paceMs: ({ factsHotMs, factsIntervalMs, factsIdleMs }) => {
       if (hotRounds > 0) return factsHotMs;

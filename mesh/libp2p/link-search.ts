@@ -100,9 +100,6 @@ export function createSearch(options: SearchOptions): Search {
         ),
       );
       LANES.forEach((name, i) => options.addLane(link, name, streams[i]!));
-      node.services.identify.identify(connection).catch((error: unknown) => {
-        log.debug('identify failed', { peer, why: String(error) });
-      });
     } catch (error) {
       options.giveUp(peer, connection, asSkeinError(error));
       throw error;

@@ -111,7 +111,7 @@ export async function createMemberNode(options: NodeOptions): Promise<MemberNode
     },
     services: {
       wire: (components) => createWire(components),
-      // The transport calls it, on admitted links only: see gated-registrar.ts.
+      // Gossipsub does not start without it, and peers of 0.1.0 ask it. Nothing here needs its answers.
       identify: (components) =>
         identify({ runOnConnectionOpen: false })(withGate(components, registrar)),
       pubsub: (components) =>

@@ -23,6 +23,12 @@ const DOUBT_MEMORY_MS = 10_000;
 /** The part of the time between a probe's timeout and its deadline that a helper waits for an answer. */
 const RELAY_SHARE = 0.7;
 
+/**
+ * Multiplies the time to answer for a peer that is starting. It loads its program and opens all its links at once, so
+ * it stands still again and again, and each false suspicion is news for all. Its lost link counts as anybody's.
+ */
+const STARTING_PATIENCE = 10;
+
 export type DetectorEffect =
   | {
       readonly type: 'ping';
@@ -99,15 +105,19 @@ interface Relay {
   readonly dueMs: number;
 }
 
-/**
- * `helpersFor` lists linked peers other than `target` that may reach it, the most likely first. This peer's health is
- * never better than `lag` says.
- */
+/** What the detector is told of this peer and of the others. */
+export interface Surroundings {
+  /** Linked peers other than `target` that may reach it, the most likely first. */
+  readonly helpersFor: (target: PeerId) => readonly PeerId[];
+  /** This peer's health is never better than this. */
+  readonly lag: () => number;
+  readonly isStarting: (peer: PeerId) => boolean;
+}
+
 export function createFailureDetector(
   timing: MeshTiming,
   random: Random,
-  helpersFor: (target: PeerId) => readonly PeerId[],
-  lag: () => number = () => 0,
+  { helpersFor, lag, isStarting }: Surroundings,
 ): FailureDetector {
   const probes = new Map<number, Probe>();
   const targets = new Set<PeerId>();
@@ -123,8 +133,9 @@ export function createFailureDetector(
     health = Math.min(HEALTH_WORST, health + 1);
   };
 
-  const start = (target: PeerId, nowMs: number, patience = 1): readonly DetectorEffect[] => {
+  const start = (target: PeerId, nowMs: number, least = 1): readonly DetectorEffect[] => {
     if (probes.size >= PENDING_LIMIT || targets.has(target)) return [];
+    const patience = Math.max(least, isStarting(target) ? STARTING_PATIENCE : 1);
     const seq = nextSeq++;
     const timeoutMs = nowMs + scaled(timing.probeTimeoutMs) * patience;
     targets.add(target);

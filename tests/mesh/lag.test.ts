@@ -22,12 +22,11 @@ describe('the lag of a peer', () => {
 
   it('makes it wait longer for answers, however many it gets', () => {
     const firstWaitMs = (steps: number): number | undefined => {
-      const detector = createFailureDetector(
-        LAN,
-        createSeededRandom(1),
-        () => [],
-        () => steps,
-      );
+      const detector = createFailureDetector(LAN, createSeededRandom(1), {
+        helpersFor: () => [],
+        lag: () => steps,
+        isStarting: () => false,
+      });
       detector.probe('a', 0);
       detector.ack(1, 'a');
       detector.probe('b', 0);

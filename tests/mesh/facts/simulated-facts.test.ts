@@ -71,6 +71,27 @@ for (const size of [3, 30, 100]) {
   });
 }
 
+describe('facts of a peer that starts', () => {
+  it('take one hint for its start and one for its end, and all arrive meanwhile', async () => {
+    const world = await startMeshWorld(10, 'starting');
+    await world.pass(5_000);
+    const { id, mesh } = world.nodes[0]!;
+    const before = mesh.counters().hintsSent;
+    for (const said of [{ isStarting: true }, { price: '1' }, { price: '2' }, { price: '3' }]) {
+      mesh.setFacts(said);
+      await world.pass(1_000);
+    }
+    const factsAt = (node: MeshNode) => node.mesh.member(id)!.facts;
+    ok((await world.timeUntil((node) => factsAt(node).price === '3', 2_000)) !== undefined);
+    mesh.setFacts({ price: '4' });
+    mesh.setFacts({ isStarting: undefined });
+    const hasStarted = (node: MeshNode): boolean => factsAt(node).isStarting === undefined;
+    ok((await world.timeUntil(hasStarted, 1_000)) !== undefined);
+    deepEqual(new Set(world.nodes.map((node) => factsAt(node).price)), new Set(['4']));
+    equal(mesh.counters().hintsSent - before, 2);
+  });
+});
+
 describe('a member that lies about the facts of another', () => {
   it('is counted and named, changes nothing, and is not listened to for a while', async () => {
     const world = await startMeshWorld(5, 'liar');

@@ -8,9 +8,11 @@ import { createSeededRandom } from '../../../runtime/index.ts';
 
 const others = ['a', 'b', 'c', 'd'];
 const detector = (helpers: readonly string[] = others) =>
-  createFailureDetector(LAN, createSeededRandom('detector'), (target) =>
-    helpers.filter((peer) => peer !== target),
-  );
+  createFailureDetector(LAN, createSeededRandom('detector'), {
+    helpersFor: (target) => helpers.filter((peer) => peer !== target),
+    lag: () => 0,
+    isStarting: (peer) => peer === 'newcomer',
+  });
 const kinds = (effects: readonly DetectorEffect[]): readonly string[] =>
   effects.map((effect) => effect.type);
 
@@ -56,6 +58,22 @@ describe('the failure detector', () => {
     deepEqual(d.wake(LAN.probeTimeoutMs - 1), []);
     deepEqual(kinds(d.wake(LAN.probeTimeoutMs)), Array(3).fill('ping-request'));
     deepEqual(d.wake(LAN.probeDeadlineMs), [{ type: 'failed', peer: 'a' }]);
+  });
+
+  it('waits ten times as long for a peer that is starting', () => {
+    const d = detector();
+    d.probe('newcomer', 0);
+    d.fellBack(1);
+    deepEqual(d.wake(10 * LAN.probeTimeoutMs - 1), []);
+    deepEqual(kinds(d.wake(10 * LAN.probeTimeoutMs)), Array(3).fill('ping-request'));
+    deepEqual(d.wake(10 * LAN.probeDeadlineMs), [{ type: 'failed', peer: 'newcomer' }]);
+  });
+
+  it('does not wait for a starting peer to which nobody has a way', () => {
+    const d = detector(['b']);
+    d.probe('newcomer', 0);
+    d.unreachable(1, 0);
+    deepEqual(d.nack(1, 'b'), [{ type: 'failed', peer: 'newcomer' }]);
   });
 
   it('asks others at once when there is no way to the target', () => {
