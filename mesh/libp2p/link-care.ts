@@ -5,17 +5,20 @@ import type { PeerId } from '../transport.ts';
 /** How often links are checked. */
 export const CARE_INTERVAL_MS = 1_000;
 
-/**
- * A link that was silent for this long is asked for an echo. It is long, because most links of an idle cluster carry
- * nothing else.
- */
+/** A link that is in use and was silent for this long is asked for an echo. */
 const ECHO_AFTER_MS = 3_000;
 
 /**
- * A link that is silent for this long in spite of that is dead: packets are lost on the way, and no socket reports it.
+ * The same for one that was not used since it was last heard. Most links of an idle cluster carry nothing but echoes.
+ * Where the whole path breaks, the next probe that gets no answer uses the link.
+ */
+const IDLE_ECHO_AFTER_MS = 15_000;
+
+/**
+ * A link that stays silent for this long after that is dead: packets are lost on the way, and no socket reports it.
  * Another path is then looked for. A busy peer pauses for less than this.
  */
-const SILENT_LIMIT_MS = 6_000;
+const ECHO_LIMIT_MS = 3_000;
 
 /** A link that neither side wants to keep is closed after this long without use. */
 export const UNUSED_LIMIT_MS = 60_000;
@@ -54,14 +57,13 @@ export type LinkCare =
 /** Decides what to do for these links now. */
 export function careFor(links: readonly CaredLink[], nowMs: number): readonly LinkCare[] {
   const care: LinkCare[] = [];
-  for (const { peer, heardMs, echoedMs } of links) {
+  for (const { peer, heardMs, echoedMs, usedMs, isBusy } of links) {
     const silentMs = nowMs - heardMs;
     // A link is given up only after an echo was requested. A peer that wakes up from a freeze must not consider all
     // others dead.
-    const wasAsked = echoedMs > heardMs && nowMs - echoedMs >= ECHO_AFTER_MS / 2;
-    if (silentMs >= SILENT_LIMIT_MS && wasAsked) {
-      care.push({ type: 'lost', peer, silentMs });
-    } else if (silentMs >= ECHO_AFTER_MS && nowMs - echoedMs >= ECHO_AFTER_MS) {
+    if (echoedMs > heardMs) {
+      if (nowMs - echoedMs >= ECHO_LIMIT_MS) care.push({ type: 'lost', peer, silentMs });
+    } else if (silentMs >= (isBusy || usedMs > heardMs ? ECHO_AFTER_MS : IDLE_ECHO_AFTER_MS)) {
       care.push({ type: 'echo', peer });
     }
   }

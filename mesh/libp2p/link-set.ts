@@ -197,7 +197,7 @@ export function createLinkSet(options: LinkSetOptions): LinkSet {
       ...options,
       link,
       stream,
-      received: (frame) => deliver(link, 'log', frame),
+      received: (frame) => deliver(link, 'log', frame, clock.monotonicMs()),
       tellOver: (heard) => say(link, { type: 'over', value: heard }),
       broken: (error) => drop(link, error),
     });
@@ -227,10 +227,10 @@ export function createLinkSet(options: LinkSetOptions): LinkSet {
       return;
     }
     if (name === 'log' && link.express !== undefined) link.express.lane.fromStream(frame);
-    else deliver(link, name, frame);
+    else deliver(link, name, frame, nowMs);
   };
-  const deliver = (link: Link, name: LaneName, frame: Uint8Array): void => {
-    link.usedMs = clock.monotonicMs();
+  const deliver = (link: Link, name: LaneName, frame: Uint8Array, nowMs: number): void => {
+    link.usedMs = nowMs;
     options.frame(link.peer, name, frame);
   };
 
@@ -263,7 +263,7 @@ export function createLinkSet(options: LinkSetOptions): LinkSet {
   const onWord = (link: Link, { type, value }: LinkWord, nowMs: number): void => {
     if (type === 'echo') say(link, { type: 'reply', value });
     else if (type === 'reply') {
-      if (value === link.echo) link.roundTripMs = nowMs - link.echoedMs;
+      if (value === link.echo) link.roundTripMs = Math.max(0, nowMs - link.echoedMs);
     } else if (type === 'over') link.express?.lane.over(value);
     else if (present.get(link.peer) === link && (type === 'may-end' || type === 'ended')) {
       if (type === 'may-end') {
@@ -282,7 +282,10 @@ export function createLinkSet(options: LinkSetOptions): LinkSet {
   const care = (dueMs: number): void => {
     const nowMs = clock.monotonicMs();
     const lateMs = nowMs - dueMs;
-    if (lateMs >= STALL_MS) for (const link of present.values()) link.heardMs += lateMs;
+    for (const link of lateMs >= STALL_MS ? present.values() : []) {
+      link.heardMs += lateMs;
+      link.echoedMs += lateMs;
+    }
     for (const step of careFor([...present.values()].map(cared), nowMs)) {
       const link = present.get(step.peer);
       if (link === undefined) continue;

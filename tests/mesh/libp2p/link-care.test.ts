@@ -39,8 +39,18 @@ describe('the care for links', () => {
     deepEqual(careFor([silent], NOW_MS), [{ type: 'echo', peer: 'a' }]);
     const unasked = link('b', { heardMs: NOW_MS - 30_000, echoedMs: NOW_MS - 40_000 });
     deepEqual(careFor([unasked], NOW_MS), [{ type: 'echo', peer: 'b' }]);
-    const dead = link('c', { heardMs: NOW_MS - 6_500, echoedMs: NOW_MS - 1_500 });
-    deepEqual(careFor([dead], NOW_MS), [{ type: 'lost', peer: 'c', silentMs: 6_500 }]);
+    const asked = link('c', { heardMs: NOW_MS - 6_500, echoedMs: NOW_MS - 2_000 });
+    deepEqual(careFor([asked], NOW_MS), []);
+    deepEqual(careFor([asked], NOW_MS + 1_000), [{ type: 'lost', peer: 'c', silentMs: 7_500 }]);
+  });
+
+  it('leaves a link that nobody uses alone for longer', () => {
+    const idle = link('a', { isKept: true, echoedMs: 0 });
+    const echo = [{ type: 'echo', peer: 'a' }];
+    deepEqual(careFor([idle], NOW_MS + 14_000), []);
+    deepEqual(careFor([idle], NOW_MS + 15_000), echo);
+    deepEqual(careFor([{ ...idle, usedMs: NOW_MS + 1 }], NOW_MS + 3_000), echo);
+    deepEqual(careFor([{ ...idle, isBusy: true }], NOW_MS + 3_000), echo);
   });
 
   it('ends what nobody uses or keeps, and asks the other side no more often than it must', () => {
