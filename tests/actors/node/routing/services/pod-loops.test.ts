@@ -7,13 +7,16 @@ import { allowLoops } from '../../../../../actors/node/routing/services/network-
 
 const run = promisify(execFile);
 
+const DONE_PORT = '4: veth0@if2: <UP> mtu 1500 bridge_slave cost 2 hairpin on guard off';
+const NEW_PORT = '5: veth1@if2: <UP> mtu 1500 bridge_slave cost 2 hairpin off guard off';
+
 /** The links that `bridge` is told of, where the kernel answers `route` and all links are on that bridge. */
 async function changedLinks(route: string): Promise<string> {
   const machine = `
     ip() {
       case "$*" in
         'route get'*) echo '${route}' ;;
-        *'type veth') echo '5: veth1@if2: <UP> mtu 1500' ;;
+        '-d '*'type veth') printf '%s\\n' '${DONE_PORT}' '${NEW_PORT}' ;;
         *) printf '%s\\n' '2: eth0: <UP> mtu 1500' '5: veth1@if2: <UP> mtu 1500' ;;
       esac
     }
@@ -23,7 +26,7 @@ async function changedLinks(route: string): Promise<string> {
 }
 
 describe('the command that lets pods on a bridge reach themselves', () => {
-  it('changes the links of pods, never that of the machine', async () => {
+  it('changes the links of new pods, never that of the machine', async () => {
     assert.equal(await changedLinks('10.88.0.5 dev cni0 src 10.88.0.1 uid 0'), 'veth1');
     const six = 'fd00::5 from :: dev cni0 proto kernel src fd00::1 metric 256 pref medium';
     assert.equal(await changedLinks(six), 'veth1');
