@@ -79,6 +79,14 @@ export function careFor(links: readonly CaredLink[], nowMs: number): readonly Li
   return care;
 }
 
+type Silence = Pick<CaredLink, 'heardMs' | 'echoedMs'>;
+
+/** A pause of this process is no silence of the other side. What happened during it does not move into the future. */
+export const excused = (link: Silence, pausedMs: number, nowMs: number): Silence => ({
+  heardMs: Math.min(nowMs, link.heardMs + pausedMs),
+  echoedMs: Math.min(nowMs, link.echoedMs + pausedMs),
+});
+
 /** Whether this side agrees that an unused link is closed. */
 export function mayEnd(
   { isKept, isBusy, usedMs }: CaredLink,

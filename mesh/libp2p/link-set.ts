@@ -12,7 +12,7 @@ import type { AdmissionGate } from './admission-gate.ts';
 import type { GatedRegistrar } from './gated-registrar.ts';
 import { openLane } from './lane.ts';
 import type { Lane } from './lane.ts';
-import { CARE_INTERVAL_MS, careFor, mayEnd } from './link-care.ts';
+import { CARE_INTERVAL_MS, careFor, excused, mayEnd } from './link-care.ts';
 import type { CaredLink } from './link-care.ts';
 import { openLinkDatagrams } from './link-datagrams.ts';
 import { openLinkExpress } from './link-express.ts';
@@ -263,7 +263,7 @@ export function createLinkSet(options: LinkSetOptions): LinkSet {
   const onWord = (link: Link, { type, value }: LinkWord, nowMs: number): void => {
     if (type === 'echo') say(link, { type: 'reply', value });
     else if (type === 'reply') {
-      if (value === link.echo) link.roundTripMs = Math.max(0, nowMs - link.echoedMs);
+      if (value === link.echo) link.roundTripMs = nowMs - link.echoedMs;
     } else if (type === 'over') link.express?.lane.over(value);
     else if (present.get(link.peer) === link && (type === 'may-end' || type === 'ended')) {
       if (type === 'may-end') {
@@ -282,9 +282,8 @@ export function createLinkSet(options: LinkSetOptions): LinkSet {
   const care = (dueMs: number): void => {
     const nowMs = clock.monotonicMs();
     const lateMs = nowMs - dueMs;
-    for (const link of lateMs >= STALL_MS ? present.values() : []) {
-      link.heardMs += lateMs;
-      link.echoedMs += lateMs;
+    if (lateMs >= STALL_MS) {
+      for (const link of present.values()) Object.assign(link, excused(link, lateMs, nowMs));
     }
     for (const step of careFor([...present.values()].map(cared), nowMs)) {
       const link = present.get(step.peer);

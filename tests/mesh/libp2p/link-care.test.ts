@@ -8,6 +8,7 @@ import { reasonOf, triesText, withTry } from '../../../mesh/libp2p/dial-reasons.
 import type { DialTry } from '../../../mesh/libp2p/dial-reasons.ts';
 import {
   careFor,
+  excused,
   mayEnd,
   ON_DEMAND_LIMIT,
   UNUSED_LIMIT_MS,
@@ -51,6 +52,14 @@ describe('the care for links', () => {
     deepEqual(careFor([idle], NOW_MS + 15_000), echo);
     deepEqual(careFor([{ ...idle, usedMs: NOW_MS + 1 }], NOW_MS + 3_000), echo);
     deepEqual(careFor([{ ...idle, isBusy: true }], NOW_MS + 3_000), echo);
+  });
+
+  it('gives up no link for a pause of its own', () => {
+    const asked = link('a', { heardMs: NOW_MS - 25_000, echoedMs: NOW_MS - 10_000 });
+    deepEqual(careFor([{ ...asked, ...excused(asked, 9_000, NOW_MS) }], NOW_MS), []);
+    const risen = link('b');
+    const answered = { ...risen, ...excused(risen, 2_000, NOW_MS), heardMs: NOW_MS + 100 };
+    deepEqual(careFor([answered], NOW_MS + 6_000), []);
   });
 
   it('ends what nobody uses or keeps, and asks the other side no more often than it must', () => {
