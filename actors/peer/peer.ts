@@ -58,6 +58,7 @@ import { admitWrites } from './admitted-writes.ts';
 import { createOffers } from './offers.ts';
 import { openTies } from './open-ties.ts';
 import { ownDuties } from './own-duties.ts';
+import { sparingFirstRelease } from './first-release-streams.ts';
 import { protocolAt } from './spoken-level.ts';
 import { zoneEntry } from './zone-entry.ts';
 import { othersInZone, peerHealth } from './peer-health.ts';
@@ -130,7 +131,7 @@ async function compose(
     onFailure: ports.onFailure,
   });
   opened.push(() => system.stop());
-  const mesh = await createMesh({
+  const anyStreams = await createMesh({
     transport,
     signer: ports.mesh.signer,
     system,
@@ -153,6 +154,7 @@ async function compose(
     ...ports.mesh.revocations,
     ...(timing !== undefined && { timing }),
   });
+  const mesh = sparingFirstRelease(anyStreams);
   opened.push(() => mesh.stop());
   // The log needs to know which nodes are cordoned, and reads this from its own content once it is open.
   const known: {

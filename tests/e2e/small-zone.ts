@@ -77,6 +77,9 @@ export interface SmallZone {
   readonly end: () => Promise<void>;
 }
 
+/** Of the log of a peer that did not get ready. */
+const LAST_LETTERS = 2_000;
+
 /** No peer yet: the first that is started founds the zone. */
 export function createSmallZone(
   placeOf: (name: string) => Promise<PeerPlace> = onLoopback,
@@ -91,6 +94,8 @@ export function createSmallZone(
 
   const living = (): string[] =>
     [...peers.keys()].filter((name) => !peers.get(name)!.child.hasExited());
+
+  const logOf = (name: string): string => readFileSync(join(path, `${name}.log`), 'utf8');
 
   const wordsOf = (name: string, place: PeerPlace, words: readonly string[]): readonly string[] => {
     const all = [...place.words, ...words];
@@ -137,7 +142,11 @@ export function createSmallZone(
       logFile: join(path, `${name}.log`),
       ...(isJoining ? { input: given ?? token! } : {}),
     });
-    const ready = await child.ready;
+    // The log goes with the zone's directory.
+    const ready = await child.ready.catch((error: Error) => {
+      error.message += `\n${logOf(name).slice(-LAST_LETTERS)}`;
+      throw error;
+    });
     known.set(name, ready);
     connect(name, { child, ready, server: await place.reach(ready.api) });
   };
@@ -166,7 +175,7 @@ export function createSmallZone(
     },
     directoryOf: (name) => join(path, name),
     apiOf: (name) => peers.get(name)!.server,
-    logOf: (name) => readFileSync(join(path, `${name}.log`), 'utf8'),
+    logOf,
     stop: async (name) => {
       assert.ok(await peers.get(name)!.child.stop(), `${name} had to be killed`);
     },

@@ -187,6 +187,16 @@ async function sealedAt(zone: SmallZone, name: string): Promise<Readonly<Record<
   }
 }
 
+/** The first release ends when a stream comes while it starts. A service manager starts it again. */
+async function startAsService(zone: SmallZone, name: string): Promise<void> {
+  try {
+    await zone.start(name);
+  } catch (error) {
+    if (!/Unhandled 'error' event[^]*no streams of/.test(zone.logOf(name))) throw error;
+    await startAsService(zone, name);
+  }
+}
+
 describe('an upgrade from the first release', function () {
   // Nine peers are replaced, one after the other.
   this.timeout(45 * 60_000);
@@ -211,7 +221,7 @@ describe('an upgrade from the first release', function () {
       await zone.stop(name);
       await Promise.all([writer.next(), reader.next()]);
       zone.install(name, program);
-      await zone.start(name);
+      await startAsService(zone, name);
       // The next one may only go once this one serves again.
       const front = addresses[NAMES.findIndex((one) => one === name)]!;
       const from = addresses.find((address) => address !== front)!;
@@ -266,7 +276,11 @@ describe('an upgrade from the first release', function () {
       writer = writeSteadily(zone);
       reader = readSteadily(addresses);
 
-      await replaceAll(PROGRAM, true, scaleUnder);
+      await replaceAll(PROGRAM, true, async (first) => {
+        await scaleUnder(first);
+        const { err } = await zone.skein(first, ['logs', '--all', '--since', '1h']);
+        assert.equal(err.match(/did not answer: its version of Skein is too old/g)?.length, 2, err);
+      });
       await eventually(
         () => zone.skein('ada', ['upgrade']),
         ({ out }) => /at level 1 and can rise to 2[^]*Next: skein upgrade finish/.test(out),

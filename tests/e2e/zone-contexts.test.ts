@@ -135,5 +135,7 @@ describe('two zones at one address', function () {
       '--from-literal=a=b',
     ]);
     assert.equal(refused.code, 0, refused.err);
+    // Only the peer ends the pod that it has left.
+    await peers.start('bob');
   });
 });
