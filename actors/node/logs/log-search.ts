@@ -211,7 +211,7 @@ function createDeadline(clock: Pick<Clock, 'setTimer'>, limitMs: number): Deadli
 function troubleWith(member: Member | undefined): string | undefined {
   if (member === undefined) return 'it is not a member';
   if (member.status === 'dead' || member.status === 'left') return `it is ${member.status}`;
-  // An old release ends when it gets a stream before it tells its load.
+  // A peer tells its load once it answers streams.
   return member.facts.load === undefined ? 'it is only starting' : undefined;
 }
 
