@@ -9,7 +9,8 @@ import { crc32c } from '../../../consensus/log/crc32c.ts';
 import { median } from '../consensus/contender.ts';
 
 /** Only measured, so they are no dependencies of the project. */
-const PACKAGES = ['@node-rs/crc32@1.10.8', 'hash-wasm@4.13.0'];
+const [NATIVE, WEB_ASSEMBLY] = ['@node-rs/crc32', 'hash-wasm'];
+const PACKAGES = [`${NATIVE}@1.10.8`, `${WEB_ASSEMBLY}@4.13.0`];
 const CASTAGNOLI = 0x82f63b78;
 const [ROUNDS, TIMES] = [7, 100_000];
 
@@ -32,9 +33,10 @@ export async function measureChecksums(directory: string): Promise<unknown> {
   const words = ['install', '--prefix', directory, '--ignore-scripts', ...PACKAGES];
   await promisify(execFile)('npm', words);
   const load = createRequire(join(directory, 'package.json'));
-  const named = (at: number): unknown => load(PACKAGES[at]!.replace(/@[\d.]+$/, ''));
-  const native = named(0) as { readonly crc32c: (bytes: Uint8Array) => number };
-  const wasm = named(1) as { readonly createCRC32: (polynomial: number) => Promise<Hasher> };
+  const native = load(NATIVE) as { readonly crc32c: (bytes: Uint8Array) => number };
+  const wasm = load(WEB_ASSEMBLY) as {
+    readonly createCRC32: (polynomial: number) => Promise<Hasher>;
+  };
   const hasher = await wasm.createCRC32(CASTAGNOLI);
   const entry = randomBytes(400);
   return {
