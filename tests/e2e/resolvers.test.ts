@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { untilFirstWords } from '../first-words.ts';
 import { machinesOrSkip } from '../containerd/machine.ts';
 import { isReady, temporaryDirectory, untilPods } from './cluster.ts';
 import { startMachineZone } from './machine-zone.ts';
@@ -93,7 +93,7 @@ describe('programs in pods', function () {
     if (!server.startsWith('127.')) await run(program, words);
     const [node, ...rest] = [...inside, process.execPath, OUTSIDE, server];
     outside = spawn(node, rest, { stdio: ['ignore', 'pipe', 'inherit'] });
-    await once(outside.stdout!, 'data');
+    await untilFirstWords(outside);
     const ports = [{ name: 'http', port: 80 }];
     const pod = (name: string, spec: object): object =>
       podOf(image('node:1'), files.path, name, spec);

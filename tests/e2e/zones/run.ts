@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { untilFirstWords } from '../../first-words.ts';
 import { HANG_MS } from '../../patience.ts';
 import { isInside, runInside } from '../../torture/sandbox.ts';
 import { inside, layInternet, PUBLIC_ADDRESS } from '../nat/network.ts';
@@ -50,7 +51,7 @@ async function openRoad(place: 'b' | 'd'): Promise<void> {
   const road = [script, ROAD[place], PUBLIC_ADDRESS[place], '7460', String(ONE_WAY_MS)];
   const [program, ...rest] = [...inside('internet'), process.execPath, ...road];
   const child = spawn(program!, rest, { stdio: ['ignore', 'pipe', 'inherit'] });
-  await once(child.stdout, 'data');
+  await untilFirstWords(child);
 }
 
 const WEB = `

@@ -24,6 +24,7 @@ import {
 import { containerConfig, podConfig, valueOf } from './driver-compliance.ts';
 import { makeProcessHarness } from './process-driver-harness.ts';
 import type { ProcessHarness } from './process-driver-harness.ts';
+import { untilFirstWords } from '../../../first-words.ts';
 import { HANG_MS } from '../../../patience.ts';
 import { needsLinux } from '../../../skip-because.ts';
 
@@ -58,7 +59,7 @@ describe('a keeper', function () {
     // Half of its output before its peer is killed, half while there is none.
     const script = `i=0; while [ $i -lt ${count} ]; do i=$((i+1)); echo line $i; [ $i -eq 1000 ] && while [ ! -e ${flag} ]; do sleep 0.02; done; done; exit 42`;
     const child = peer(uid, script);
-    await once(child.stdout!, 'data');
+    await untilFirstWords(child);
     const keeper = keeperOf(uid);
     child.kill('SIGKILL');
     await once(child, 'exit');
