@@ -37,12 +37,13 @@ export interface AttachOptions {
 export interface ExecSession {
   /** Ending this stream ends the command's standard input. */
   readonly stdin: NodeJS.WritableStream;
+  /** Both outputs keep what is not read yet, also beyond the command's end. */
   readonly stdout: Readable;
   readonly stderr: Readable;
   readonly resize: (columns: number, rows: number) => void;
   /**
-   * The command's exit code, once its output was read; an error when it could not run. For an attached container it is
-   * 0, because its status shows the exit code.
+   * The command's exit code; an error when it could not run. For an attached container it is 0, because its status
+   * shows the exit code. It may wait for a reader of the output, and may come before the last of it was read.
    */
   readonly exited: Promise<Result<number>>;
   /** Ends the command, or detaches from the container. */

@@ -11,6 +11,7 @@ import { join } from 'node:path';
 import { PassThrough, Writable } from 'node:stream';
 import { Attach, Exec, KubeConfig, PortForward } from '@kubernetes/client-node';
 import type { V1PodStatus, V1Status } from '@kubernetes/client-node';
+import { untilFirstWords } from '../first-words.ts';
 import { somePorts } from '../some-ports.ts';
 import { eventually, insist } from './small-zone.ts';
 import type { ClientRelease } from '../clients/clients.ts';
@@ -142,6 +143,11 @@ describe('streams of a pod at another peer', function () {
         assert.equal(ran.code, 3);
       });
 
+      it('exec shows the output of a command that is over at once, at the peer of the pod', async () => {
+        const ran = await kubectl(['--context', 'peer-2', 'exec', 'web', '--', 'echo', 'over']);
+        assert.deepEqual([ran.code, ran.out], [0, 'over\n'], ran.err);
+      });
+
       it('exec says what cannot be run', async () => {
         const missing = await kubectl(['exec', 'web', '--', 'no-such-program']);
         assert.notEqual(missing.code, 0);
@@ -164,7 +170,7 @@ describe('streams of a pod at another peer', function () {
       it('exec ends its command when it is killed', async () => {
         const mark = `17${version.replace('.', '')}`;
         const child = start('exec', 'web', '--', 'sh', '-c', `echo begun; sleep ${mark}`);
-        await once(child.stdout!, 'data');
+        await untilFirstWords(child);
         await eventually(
           async () => isRunning(`sleep\0${mark}`),
           (runs) => runs,
@@ -193,7 +199,7 @@ describe('streams of a pod at another peer', function () {
       it('port-forward carries many connections, ends included', async () => {
         const [port = 0] = await somePorts(1);
         const child = start('port-forward', 'pod/web', `${port}:7000`);
-        await once(child.stdout!, 'data');
+        await untilFirstWords(child);
         const pieces = Array.from({ length: 50 }, (_, i) =>
           bytes.subarray(i * 90_000, i * 90_000 + 90_000 + i),
         );

@@ -3,7 +3,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { STATUS_CODES } from 'node:http';
-import type { WebSocket } from 'ws';
+import type { ServerOptions, WebSocket } from 'ws';
 import { createWebSocketStream, WebSocketServer } from 'ws';
 import type { Clock, Logger } from '../../../runtime/index.ts';
 import { asSkeinError } from '../../../runtime/index.ts';
@@ -17,6 +17,7 @@ import { bridgeCommand } from '../streams/command-websocket.ts';
 import type { PodConnection } from '../streams/pod-connection.ts';
 import { forwardPortsChannels } from '../streams/port-forward-channels.ts';
 import { forwardPortsSpdy } from '../streams/port-forward-spdy.ts';
+import { LAST_READ_MS } from '../streams/stream-transport.ts';
 import { tellWebSocket } from '../streams/told-websocket.ts';
 import type { HttpProxy } from './http-proxy.ts';
 import type { ReadRequest } from './request-reader.ts';
@@ -29,6 +30,14 @@ const SESSIONS_LIMIT = 256;
 
 /** A ping detects an unnoticed disconnect: when it cannot be sent, the connection breaks. */
 const PING_MS = 30_000;
+
+/** The library has `closeTimeout`; its published types do not. */
+const WEB_SOCKETS: ServerOptions & { readonly closeTimeout: number } = {
+  noServer: true,
+  maxPayload: MESSAGE_LIMIT_BYTES,
+  perMessageDeflate: false,
+  closeTimeout: LAST_READ_MS,
+};
 
 export interface StreamUpgradeOptions {
   readonly gateway: Gateway;
@@ -79,11 +88,7 @@ export function createStreamUpgrade({
   const sessions = new Map<Duplex, () => void>();
   // The protocol is chosen before the handshake. The library does not accept the tunnel's protocol name, because it
   // contains a slash. So it does not see the header, and the answer's header is added by hand.
-  const webSockets = new WebSocketServer({
-    noServer: true,
-    maxPayload: MESSAGE_LIMIT_BYTES,
-    perMessageDeflate: false,
-  });
+  const webSockets = new WebSocketServer(WEB_SOCKETS);
 
   const shakeHands = (
     message: IncomingMessage,
@@ -140,8 +145,9 @@ export function createStreamUpgrade({
         return;
       }
       const { protocol } = outcome.transport;
+      const userAgent = message.headers['user-agent'];
       shakeHands(message, socket, head, protocol, (webSocket) =>
-        bridgeCommand(webSocket, session, streams, protocol),
+        bridgeCommand(webSocket, { session, streams, protocol, userAgent, clock }),
       );
       return;
     }

@@ -12,6 +12,7 @@ import type { ExecStreams } from './pod-exec.ts';
 import { finalWords } from './pod-exec.ts';
 import { serveSpdy } from '../../objects/spdy/spdy-connection.ts';
 import type { CommandProtocol } from './stream-transport.ts';
+import { LAST_READ_MS } from './stream-transport.ts';
 
 /** A client that has not opened its streams after this time is considered gone. */
 const STREAMS_WAIT_MS = 30_000;
@@ -53,8 +54,8 @@ export async function bridgeCommandSpdy(
     opened.set(type, stream);
     if (opened.size < expected.size) return;
     late.cancel();
-    const close = (): void => connection.close();
-    join(opened, command).then(close, close);
+    const finish = (): void => connection.finish(LAST_READ_MS);
+    join(opened, command).then(finish, finish);
   });
   const late = clock.setTimer(STREAMS_WAIT_MS, () => connection.close());
   const why = await connection.closed;

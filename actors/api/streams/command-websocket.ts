@@ -1,15 +1,25 @@
 // Connects a command's streams to a WebSocket, both ways, at the pace of the slower side.
 
 import type { WebSocket } from 'ws';
+import type { Clock } from '../../../runtime/index.ts';
 import type { ExecSession } from '../../objects/pod-streams.ts';
 import type { ChannelProtocol } from './channel-protocol.ts';
 import { CHANNEL, frame, packed, parseFrame } from './channel-protocol.ts';
 import { bytesOf, CLOSE, discard, sendOutput } from './channel-socket.ts';
+import { mayBeHasty, untilSettled } from './hasty-client.ts';
 import type { ExecStreams } from './pod-exec.ts';
 import { finalWords } from './pod-exec.ts';
 
 /** When this many bytes of standard input wait for the command, the socket is not read. */
 const STDIN_HIGH_WATER_BYTES = 1024 * 1024;
+
+export interface WebSocketCommand {
+  readonly session: ExecSession;
+  readonly streams: ExecStreams;
+  readonly protocol: ChannelProtocol;
+  readonly userAgent: string | undefined;
+  readonly clock: Clock;
+}
 
 function takeInput(socket: WebSocket, session: ExecSession, protocol: ChannelProtocol): void {
   const { stdin } = session;
@@ -44,12 +54,8 @@ function takeInput(socket: WebSocket, session: ExecSession, protocol: ChannelPro
 }
 
 /** Runs until the command ends, or kills it when the client disconnects. */
-export async function bridgeCommand(
-  socket: WebSocket,
-  session: ExecSession,
-  streams: ExecStreams,
-  protocol: ChannelProtocol,
-): Promise<void> {
+export async function bridgeCommand(socket: WebSocket, command: WebSocketCommand): Promise<void> {
+  const { session, streams, protocol, userAgent, clock } = command;
   let ended = false;
   socket.on('error', () => socket.terminate());
   socket.on('close', () => {
@@ -57,6 +63,7 @@ export async function bridgeCommand(
   });
   takeInput(socket, session, protocol);
   if (!streams.stdin) session.stdin.end();
+  if (mayBeHasty(protocol, userAgent)) await untilSettled(socket, clock);
   const { stdout, stderr } = session;
   const outputs = [
     streams.stdout ? sendOutput(socket, CHANNEL.stdout, stdout, protocol) : discard(stdout),

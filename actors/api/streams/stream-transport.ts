@@ -21,6 +21,9 @@ export const PORT_FORWARD_PROTOCOL = 'portforward.k8s.io';
 /** The same SPDY session inside binary messages of a WebSocket. */
 export const TUNNEL_PROTOCOL = `SPDY/3.1+${PORT_FORWARD_PROTOCOL}`;
 
+/** The time that a client has to read the rest after all was sent. Its reader may pause, as a pager does. */
+export const LAST_READ_MS = 60 * 60_000;
+
 export type CommandTransport =
   | { readonly type: 'channels'; readonly protocol: ChannelProtocol }
   | { readonly type: 'spdy'; readonly protocol: CommandProtocol };

@@ -20,6 +20,11 @@ const PING_MS = 30_000;
 export interface SpdyConnection {
   /** Tells the other side that nothing more follows, and closes once everything is sent. */
   readonly close: () => void;
+  /**
+   * Like `close`, but gives the other side this long to read the rest and close first. On a closed socket, its next ping
+   * would make the system drop what is still on its way.
+   */
+  readonly finish: (limitMs: number) => void;
   /** Resolves when the connection has ended; with a reason when the other side did not speak SPDY. */
   readonly closed: Promise<string | undefined>;
 }
@@ -125,7 +130,8 @@ function join(side: SpdySide, wire: Duplex, clock: Clock, opened: Opened): SpdyC
   // The other side sends no more frames, so it is gone.
   wire.on('end', () => wire.destroy());
   const ping = (): void => {
-    send(session.ping());
+    // While a client's reader is behind, the server may have closed: a ping would cost the rest of its data.
+    if (side === 'server' || full.size === 0) send(session.ping());
     timer = clock.setTimer(PING_MS, ping);
   };
   let timer = clock.setTimer(PING_MS, ping);
@@ -154,6 +160,13 @@ function join(side: SpdySide, wire: Duplex, clock: Clock, opened: Opened): SpdyC
       // Engines may wait for the end of streams that a client has left, so they are reset, as Kubernetes' clients do.
       if (side === 'client') for (const id of streams.keys()) send(session.reset(id));
       if (wire.writable) wire.end(session.goAway(), () => wire.destroy());
+    },
+    finish: (limitMs) => {
+      if (!wire.writable) return;
+      isClosing = true;
+      timer.cancel();
+      timer = clock.setTimer(limitMs, () => wire.destroy());
+      wire.end(session.goAway());
     },
   };
 }

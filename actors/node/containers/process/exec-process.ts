@@ -3,6 +3,8 @@
 import { spawn } from 'node:child_process';
 import type { ChildProcess, ChildProcessWithoutNullStreams } from 'node:child_process';
 import { constants } from 'node:os';
+import { PassThrough } from 'node:stream';
+import type { Readable } from 'node:stream';
 import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import type { ExecOptions, ExecSession } from '../../../objects/pod-streams.ts';
@@ -30,6 +32,13 @@ function startOf(
   return volumes !== undefined && workingDirectory.startsWith(`${volumes}/`)
     ? { cwd: '/', words: ['/bin/sh', '-c', 'cd -- "$0" && exec "$@"', workingDirectory, ...words] }
     : { cwd: workingDirectory, words };
+}
+
+/** Node drops the output of a child that ends before anybody reads it. This stream keeps it. */
+function kept(output: Readable): Readable {
+  const keeping = new PassThrough();
+  output.once('close', () => keeping.end());
+  return output.pipe(keeping, { end: false });
 }
 
 /** The session ends with the command; `kill` ends all of its processes. */
@@ -85,14 +94,17 @@ export function execProcess(
   if (!options.stdin && !options.tty) child.stdin.end();
   return ok({
     stdin: child.stdin,
-    stdout: child.stdout,
-    stderr: child.stderr,
+    stdout: kept(child.stdout),
+    stderr: kept(child.stderr),
     resize: (columns, rows) => {
       if (options.tty && child.pid !== undefined) resizeTerminal(child.pid, columns, rows);
     },
     exited,
     kill: () => {
       if (child.pid !== undefined && child.exitCode === null) kill(-child.pid, 'SIGKILL');
+      // Output that nobody reads any more would keep the pipes open.
+      child.stdout.unpipe().resume();
+      child.stderr.unpipe().resume();
     },
   });
 }

@@ -211,6 +211,9 @@ function remoteSession(stream: Duplex, hasInput: boolean): ExecSession {
       // Closes the stream, because a frame could be stuck behind input that the command does not read.
       if (wasWritten) stream.destroy();
       else send(frameTypes.kill, '');
+      // The last frames would be stuck behind output that nobody reads any more.
+      stdout.resume();
+      stderr.resume();
     },
   };
 }

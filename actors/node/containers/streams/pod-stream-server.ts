@@ -78,8 +78,10 @@ function joinSession(session: ExecSession, stream: Duplex): void {
   const send = (type: number, text: string): void => {
     if (!stream.destroyed && stream.writable) stream.write(encodeFrame(type, Buffer.from(text)));
   };
-  sendFrames(stdout, frameTypes.stdout, stream, () => send(frameTypes.stdoutEnd, ''));
-  sendFrames(stderr, frameTypes.stderr, stream, () => send(frameTypes.stderrEnd, ''));
+  const outputs = [
+    sendFrames(stdout, frameTypes.stdout, stream).then(() => send(frameTypes.stdoutEnd, '')),
+    sendFrames(stderr, frameTypes.stderr, stream).then(() => send(frameTypes.stderrEnd, '')),
+  ];
   receiveFrames(stream, ({ type, payload }) => {
     switch (type) {
       case frameTypes.stdin:
@@ -103,7 +105,8 @@ function joinSession(session: ExecSession, stream: Duplex): void {
   // Nobody is left to read the output.
   stream.once('close', () => session.kill());
   stream.once('error', () => session.kill());
-  void exited.then((exit) => {
+  void exited.then(async (exit) => {
+    if (exit.ok) await Promise.all(outputs);
     const answer: ExitAnswer = exit.ok
       ? { code: exit.value }
       : { error: exit.error.message, errorCode: exit.error.code };

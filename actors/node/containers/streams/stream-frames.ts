@@ -1,6 +1,7 @@
 // Multiplexes several streams over one: frames with a type, a length and bytes. Pure but for the streams it is given.
 
 import type { Duplex, Readable, Writable } from 'node:stream';
+import { finished } from 'node:stream/promises';
 import { SkeinError } from '../../../../runtime/index.ts';
 import type { ErrorCode } from '../../../../runtime/index.ts';
 
@@ -135,13 +136,8 @@ export function readFirstFrame(stream: Duplex): Promise<Frame> {
 
 const read = (stream: Duplex): Buffer | null => stream.read() as Buffer | null;
 
-/** Sends the data of `source` as frames of one type, no faster than `stream` accepts them; calls `ended` at the end. */
-export function sendFrames(
-  source: Readable,
-  type: number,
-  stream: Writable,
-  ended: () => void,
-): void {
+/** Sends the data of `source` as frames of one type, no faster than `stream` accepts them. Resolves at its end. */
+export async function sendFrames(source: Readable, type: number, stream: Writable): Promise<void> {
   source.on('data', (chunk: Buffer) => {
     let isFull = false;
     for (const frame of framesOf(type, chunk)) isFull = !stream.write(frame);
@@ -149,8 +145,7 @@ export function sendFrames(
     source.pause();
     stream.once('drain', () => source.resume());
   });
-  source.once('end', ended);
-  source.once('error', ended);
+  await finished(source, { writable: false }).catch(() => undefined);
 }
 
 /** Calls `then` when the stream accepts more data, or is closed. */

@@ -2,6 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { finished } from 'node:stream/promises';
+import { mock } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { WebSocket } from 'ws';
 import { CHANNEL, frame } from '../../../../actors/api/streams/channel-protocol.ts';
 import type { Status } from '../../../../actors/api/status.ts';
@@ -137,6 +140,45 @@ describe('a command in a pod', () => {
     command.stdout.end(big);
     command.exit(ok(0));
     assert.equal((await collected).get(CHANNEL.stdout), big);
+  });
+
+  it('keeps output and exit code for a client that may not be ready for them', async () => {
+    const next = https.streams.nextCommand();
+    const socket = https.webSocket(EXEC, V5, 'kubectl/v1.30.0 (linux/amd64) kubernetes/7c48c2b');
+    const seen: string[] = [];
+    for (const event of ['ping', 'message']) socket.once(event, () => seen.push(event));
+    const collected = collect(socket);
+    const command = await next;
+    command.stdout.end('out');
+    command.stderr.end();
+    command.exit(ok(0));
+    const channels = await collected;
+    assert.deepEqual(seen, ['ping', 'message']);
+    assert.deepEqual([channels.get(CHANNEL.stdout), statusOf(channels).status], ['out', 'Success']);
+  });
+
+  it('keeps the connection of a client whose reader pauses before the end', async () => {
+    const next = https.streams.nextCommand();
+    const socket = https.webSocket(EXEC, ['channel.k8s.io']);
+    await once(socket, 'open');
+    socket.pause();
+    const command = await next;
+    // The library closes by a timer of its own.
+    mock.timers.enable({ apis: ['setTimeout'] });
+    try {
+      command.stdout.end();
+      command.stderr.end();
+      command.exit(ok(0));
+      await Promise.all([finished(command.stdout), finished(command.stderr)]);
+      await nextTurn();
+      mock.timers.tick(59 * 60_000);
+    } finally {
+      mock.timers.reset();
+    }
+    socket.send(frame(CHANNEL.stdin, 'still here'));
+    const heard = once(command.stdin, 'data').then(String);
+    assert.equal(await Promise.race([heard, command.killed]), 'still here');
+    socket.terminate();
   });
 
   it('is killed when its client goes', async () => {

@@ -47,7 +47,7 @@ export interface HttpsFixture {
   /** The response as soon as its headers are there. */
   readonly open: (call: Call) => Promise<IncomingMessage>;
   readonly call: (call: Call) => Promise<Answer>;
-  readonly webSocket: (path: string, protocols: string[]) => WebSocket;
+  readonly webSocket: (path: string, protocols: string[], userAgent?: string) => WebSocket;
   /** The socket once it has been upgraded. */
   readonly spdy: (path: string, protocol: string) => Promise<Duplex>;
   /** The binary messages of a WebSocket as a byte stream. */
@@ -143,8 +143,9 @@ export async function createHttpsFixture(
           'sec-websocket-key': 'dGhlIHNhbXBsZSBub25jZQ==',
         }),
       ),
-    webSocket: (path, protocols) =>
+    webSocket: (path, protocols, userAgent) =>
       new WebSocket(`wss://127.0.0.1:${server.port}${path}`, protocols, {
+        headers: userAgent === undefined ? {} : { 'user-agent': userAgent },
         ca,
         key: admin.key,
         cert: admin.certificate,

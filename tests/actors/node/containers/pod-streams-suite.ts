@@ -256,7 +256,26 @@ export function describePodStreams(
       assert.deepEqual(await run(target, 'cat', long), { code: 0, out: long, err: '' });
     });
 
+    it('keep the output of a command that has ended until it is read', async () => {
+      const target = await start('sleep 1000');
+      const command = ['sh', '-c', 'echo out; echo err >&2'];
+      const options = { container: '', command, stdin: false, tty: false };
+      const session = valueOf(await streams.exec(target, options));
+      assert.equal(valueOf(await session.exited), 0);
+      const output = await Promise.all([text(session.stdout), text(session.stderr)]);
+      assert.deepEqual(output, ['out\n', 'err\n']);
+    });
+
     if (pods === 'processes') {
+      it('let go of a killed command whose output nobody reads', async () => {
+        const target = await start('sleep 1000');
+        const options = { container: '', command: ['yes'], stdin: false, tty: false };
+        const { stdout, kill, exited } = valueOf(await streams.exec(target, options));
+        await harness.until(async () => stdout.readableLength >= stdout.readableHighWaterMark);
+        kill();
+        assert.equal(valueOf(await exited), 137);
+      });
+
       it('end a command when its asker goes', async () => {
         const target = await start('sleep 1000');
         const options = { container: '', command: ['sleep', '1234'], stdin: false, tty: false };

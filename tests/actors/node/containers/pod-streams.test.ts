@@ -9,6 +9,7 @@ import {
 } from '../../../../actors/node/containers/streams/mesh-pod-streams.ts';
 import type { PodStreams } from '../../../../actors/objects/pod-streams.ts';
 import { ok } from '../../../../runtime/index.ts';
+import { createFakeStreams } from '../../api/fake-streams.ts';
 import { valueOf } from './driver-compliance.ts';
 import { describePodStreams, pairedMeshes } from './pod-streams-suite.ts';
 import { makeProcessHarness } from './process-driver-harness.ts';
@@ -42,6 +43,25 @@ describe('a stream that another peer opens', () => {
       }
     }
     server.close();
+  });
+
+  it('carries the output that is left when the command has ended', async () => {
+    const { here, there } = pairedMeshes();
+    const local = createFakeStreams();
+    const server = createPodStreams({ node: 'there', local, mesh: there });
+    const asker = createPodStreams({ node: 'here', local, mesh: here });
+    const next = local.nextCommand();
+    const options = { container: '', command: ['cat'], stdin: false, tty: false };
+    const session = valueOf(await asker.exec({ node: 'there', uid: 'pod' }, options));
+    const { stdout, stderr, exit } = await next;
+    const pieces = Array.from({ length: 10 }, (_, digit) => String(digit).repeat(100_000));
+    for (const piece of pieces) stdout.write(piece);
+    stdout.end();
+    stderr.end();
+    exit(ok(3));
+    assert.equal((await text(session.stdout)) === pieces.join(''), true);
+    assert.equal(valueOf(await session.exited), 3);
+    for (const one of [server, asker]) one.close();
   });
 
   it('is judged by the client that it is for, if the other peer tells', async () => {

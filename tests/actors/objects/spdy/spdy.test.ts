@@ -22,7 +22,7 @@ import {
   createHeaderWriter,
 } from '../../../../actors/objects/spdy/spdy-headers.ts';
 import { createSpdySession, STREAMS_LIMIT } from '../../../../actors/objects/spdy/spdy-session.ts';
-import { serveSpdy } from '../../../../actors/objects/spdy/spdy-connection.ts';
+import { connectSpdy, serveSpdy } from '../../../../actors/objects/spdy/spdy-connection.ts';
 import { SkeinError } from '../../../../runtime/index.ts';
 import { createTestClock } from '../../api/gateway-fixture.ts';
 import { createSpdyClient } from './spdy-test-client.ts';
@@ -292,6 +292,33 @@ describe('a connection of SPDY', () => {
     await gone;
     await client.closed;
     assert.equal(client.seen.at(-1), 'go-away');
+  });
+
+  it('stays open for a client that still reads the rest, but not without end', async () => {
+    const { near, clock, connection } = serve();
+    connection.finish(60_000);
+    await clock.advance(59_999);
+    assert.deepEqual([near.writableEnded, near.destroyed], [true, false]);
+    await clock.advance(1);
+    assert.equal(near.destroyed, true);
+  });
+
+  it('is not pinged by a client whose reader is behind', async () => {
+    const [far, near] = duplexPair();
+    const clock = createTestClock();
+    const stream = connectSpdy(near, clock).open({});
+    far.write(encodeData(1, Buffer.alloc(100_000), false));
+    await clock.advance(0);
+    far.read();
+    await clock.advance(30_000);
+    assert.equal(far.read(), null);
+    stream.resume();
+    await clock.advance(30_000);
+    const frames = [...createSpdyDecoder().push(far.read() as Buffer)];
+    assert.deepEqual(
+      frames.map(({ type }) => type),
+      ['ping'],
+    );
   });
 
   it('is pinged, so that a client that went without a word is found', async () => {
