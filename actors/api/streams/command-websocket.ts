@@ -25,8 +25,7 @@ function takeInput(socket: WebSocket, session: ExecSession, protocol: ChannelPro
   const { stdin } = session;
   // The command may end before its input does; `exited` reports its end.
   stdin.on('error', () => undefined);
-  stdin.on('drain', () => socket.resume());
-  stdin.on('close', () => socket.resume());
+  for (const event of ['drain', 'finish', 'close']) stdin.on(event, () => socket.resume());
   let waiting = 0;
   socket.on('message', (data) => {
     const read = parseFrame(bytesOf(data), protocol);

@@ -58,10 +58,11 @@ function join(side: SpdySide, wire: Duplex, clock: Clock, opened: Opened): SpdyC
     else wire.resume();
   };
   const streamOf = (streamId: number): Duplex => {
+    const caughtUp = (): void => {
+      if (full.delete(streamId)) pace();
+    };
     const stream = new Duplex({
-      read: () => {
-        if (full.delete(streamId)) pace();
-      },
+      read: caughtUp,
       write: (chunk: Buffer, _encoding, done) => {
         const frames = [...session.data(streamId, chunk)];
         const last = frames.pop();
@@ -71,7 +72,7 @@ function join(side: SpdySide, wire: Duplex, clock: Clock, opened: Opened): SpdyC
       final: (done) => send(session.end(streamId), done),
       destroy: (error, done) => {
         streams.delete(streamId);
-        if (full.delete(streamId)) pace();
+        caughtUp();
         const reset = session.reset(streamId);
         // A server may close after its last data. If a frame is then sent to it, the system may discard data that is
         // not read yet.
@@ -79,6 +80,8 @@ function join(side: SpdySide, wire: Duplex, clock: Clock, opened: Opened): SpdyC
         done(error);
       },
     });
+    // Node does not ask for more once the end has arrived.
+    stream.once('end', caughtUp);
     // Errors after the user has left do not matter: the end of the stream reports enough.
     stream.on('error', () => undefined);
     streams.set(streamId, stream);

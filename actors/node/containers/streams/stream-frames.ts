@@ -148,13 +148,13 @@ export async function sendFrames(source: Readable, type: number, stream: Writabl
   await finished(source, { writable: false }).catch(() => undefined);
 }
 
-/** Calls `then` when the stream accepts more data, or is closed. */
+/** Calls `then` when the stream has passed on its data, or is closed. One that was ended tells of no drain. */
 function whenDrained(writable: Writable, then: () => void): void {
   const done = (): void => {
-    writable.off('drain', done).off('close', done);
+    writable.off('drain', done).off('finish', done).off('close', done);
     then();
   };
-  writable.on('drain', done).on('close', done);
+  writable.on('drain', done).on('finish', done).on('close', done);
 }
 
 /** Passes every frame to `take`, which may return a stream that must drain before the next one. */

@@ -19,5 +19,7 @@ describe('with containerd', function () {
 
   describeDriver('cri', () => makeCriHarness(machine), { losesSandboxes: true });
   describeContainers('cri', () => makeCriHarness(machine, { logFileBytes: 4_000, logLookMs: 100 }));
-  describePodStreams('on this peer', 'containers', () => makeCriHarness(machine));
+  for (const via of ['on this peer', 'through another peer'] as const) {
+    describePodStreams(via, 'containers', () => makeCriHarness(machine));
+  }
 });

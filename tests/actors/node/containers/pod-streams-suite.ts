@@ -54,6 +54,9 @@ export function pairedMeshes(): {
         // What a lost connection looks like at the other end.
         far.destroy();
       });
+      far.once('close', () => {
+        if (!far.writableFinished) near.destroy();
+      });
       handlers.get(`${to} ${protocol}`)?.(`peer-${self}`, JSON.parse(JSON.stringify(header)), far);
       return ok(near);
     },

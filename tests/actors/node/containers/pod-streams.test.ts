@@ -1,12 +1,18 @@
 // Logs, exec and connections of pods that are processes: on this peer, and the same through another one.
 
 import assert from 'node:assert/strict';
-import { PassThrough, Readable } from 'node:stream';
+import { once } from 'node:events';
+import { duplexPair, PassThrough, Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import {
   createPodStreams,
   podProtocols,
 } from '../../../../actors/node/containers/streams/mesh-pod-streams.ts';
+import {
+  encodeFrame,
+  frameTypes,
+  receiveFrames,
+} from '../../../../actors/node/containers/streams/stream-frames.ts';
 import type { PodStreams } from '../../../../actors/objects/pod-streams.ts';
 import { ok } from '../../../../runtime/index.ts';
 import { createFakeStreams } from '../../api/fake-streams.ts';
@@ -62,6 +68,27 @@ describe('a stream that another peer opens', () => {
     assert.equal((await text(session.stdout)) === pieces.join(''), true);
     assert.equal(valueOf(await session.exited), 3);
     for (const one of [server, asker]) one.close();
+  });
+
+  it('is read on after an input that ended while the command was behind', async () => {
+    const [far, near] = duplexPair();
+    // Like the streams of an engine, it stays open after its end.
+    const input = new PassThrough({ autoDestroy: false, highWaterMark: 1 });
+    const killed = new Promise<void>((resolve) => {
+      receiveFrames(near, ({ type, payload }) => {
+        if (type === frameTypes.stdin) return input.write(payload) ? undefined : input;
+        if (type === frameTypes.stdinEnd) input.end();
+        else resolve();
+        return undefined;
+      });
+    });
+    const frameOf = (type: number): Buffer => encodeFrame(type, Buffer.from('bytes'));
+    const paused = once(near, 'pause');
+    far.write(Buffer.concat([frameOf(frameTypes.stdin), frameOf(frameTypes.stdinEnd)]));
+    await paused;
+    far.write(frameOf(frameTypes.kill));
+    input.resume();
+    await killed;
   });
 
   it('is judged by the client that it is for, if the other peer tells', async () => {

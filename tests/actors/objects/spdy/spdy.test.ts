@@ -268,6 +268,18 @@ describe('a connection of SPDY', () => {
     assert.equal(chunk.toString(), 'x');
   });
 
+  it('goes on after a stream that ended while its reader was behind', async () => {
+    const { client, near, far, streams, opened } = serve();
+    const [slow, fast] = [client.open({}), client.open({})];
+    await opened(2);
+    far.write(encodeData(slow, Buffer.alloc(100_000), true));
+    while (!near.isPaused()) await new Promise((resolve) => setImmediate(resolve));
+    client.write(fast, 'x');
+    streams[0]!.resume();
+    const [chunk] = (await once(streams[1]!, 'data')) as [Buffer];
+    assert.equal(chunk.toString(), 'x');
+  });
+
   it('lets go of a stream whose reader was behind when it went', async () => {
     const { client, near, streams, opened } = serve();
     const [slow, fast] = [client.open({}), client.open({})];
