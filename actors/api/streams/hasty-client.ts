@@ -2,7 +2,7 @@
 //
 // kubectl and client-go before 1.34 begin to read while they still make their streams. They drop what comes for a
 // stream that is not there yet, and may report success all the same. The protocol has no word for "ready". A client's
-// first message proves it; the answer to a ping shows that it has begun, and the rest takes microseconds.
+// first message proves it; the answer to a ping shows that it has begun, and a short wait does the rest.
 
 import type { WebSocket } from 'ws';
 import type { Clock } from '../../../runtime/index.ts';
