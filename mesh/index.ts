@@ -17,6 +17,8 @@ export { createFileAddressBook } from './links/file-address-book.ts';
 export { generateIdentity, loadIdentity } from './belonging/file-identity.ts';
 export type { Identity } from './belonging/identity.ts';
 export { parseHostPort } from './libp2p/host-ports.ts';
+export { formatHostPort } from './links/host-port.ts';
+export { withoutWildcards } from './links/wildcard.ts';
 export { askWhoIsThere } from './libp2p/ask-who-is-there.ts';
 export { askMembership } from './libp2p/ask-membership.ts';
 export { joinCluster } from './libp2p/join-cluster.ts';
@@ -62,6 +64,7 @@ export type {
   TransportHandlers,
 } from './transport.ts';
 export { createTies } from './ties/create-ties.ts';
+export type { FederationAddressing } from './ties/create-ties.ts';
 export type {
   GuestHandlers,
   GuestLink,

@@ -12,13 +12,19 @@ import type { PeerPorts } from './peer-ports.ts';
 const QUORUM_AGE_MS = 10_000;
 
 export function openTies(
-  { mesh: { guests }, clock, random, log }: Pick<PeerPorts, 'mesh' | 'clock' | 'random' | 'log'>,
+  {
+    mesh: { guests, federation },
+    clock,
+    random,
+    log,
+  }: Pick<PeerPorts, 'mesh' | 'clock' | 'random' | 'log'>,
   mesh: Mesh,
   store: Store,
 ): Ties & { readonly stop: () => void } {
   if (guests === undefined) return untied;
   const { view } = store;
   return createTies({
+    ...federation,
     guests,
     mesh,
     clock,

@@ -5,6 +5,7 @@ import type { Disk, Store, ZoneMemory } from '../../consensus/index.ts';
 import type {
   AddressBook,
   FindMember,
+  FederationAddressing,
   GuestTransport,
   MeshTiming,
   PeerId,
@@ -83,6 +84,7 @@ export interface MeshPorts {
   readonly selfElsewhere?: (addresses: readonly string[]) => void;
   /** Links to peers of other zones. Absent where none can be reached. */
   readonly guests?: GuestTransport;
+  readonly federation?: FederationAddressing;
   /** Tells which memberships the log has ended, and reports each new one. */
   readonly revocations?: {
     readonly isRevoked: (peer: PeerId) => boolean;

@@ -357,7 +357,9 @@ export function zoneDuties(
     entryDuty({
       store,
       charter: parts.charter,
-      entry: () => zoneEntry(store.view),
+      mesh,
+      ties,
+      entry: () => zoneEntry(store, mesh),
       from: [clusterKey, peersPrefix],
     }),
     rebalanceDuty({ store, objects, mesh }),

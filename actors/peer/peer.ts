@@ -207,7 +207,7 @@ async function compose(
     clock,
     random,
     name: options.zone,
-    entry: () => zoneEntry(store.view),
+    entry: () => zoneEntry(store, mesh),
   });
   serveFollowers({ store, view: objects.view, ties, clock, log: log.child({ part: 'follow' }) });
   const parts: OpenedParts = {

@@ -59,7 +59,10 @@ async function haveNamespace(client: Client, name: string): Promise<void> {
   }
 }
 
-/** Groups of other zones count for nothing here until somebody binds them. */
+/**
+ * A zone's administrators have no rights in other zones until they are bound, and that includes the user who runs this
+ * command. The duty `zone-administrators` adds zones that get the namespace later.
+ */
 async function bindAdministrators(
   client: Client,
   namespace: string,
@@ -71,6 +74,7 @@ async function bindAdministrators(
   await put(client, path, 'zone-administrators', {
     apiVersion: `${apiGroup}/v1`,
     kind: 'RoleBinding',
+    metadata: { annotations: { 'skein.dev/bound-zones': zones.join(',') } },
     roleRef: { apiGroup, kind: 'ClusterRole', name: 'admin' },
     subjects: zones.map((zone) => ({ apiGroup, kind: 'Group', name: name(zone) })),
   });
@@ -145,8 +149,15 @@ export const spreadCommand: Command = {
       ...(isAdopting && { metadata: { annotations: { 'skein.dev/adopt': others.join(',') } } }),
       spec: { zones: zones ?? null, ...(args.text('prefer') && { prefer: args.text('prefer') }) },
     });
-    if (args.isSet('no-admins') !== true && others.length > 0) {
-      await bindAdministrators(client, namespace, others);
+    if (args.isSet('no-admins') !== true) {
+      const here = items.find(({ status }) => status?.state === 'here');
+      const own = [here, home].flatMap((zone) => zone?.metadata?.name ?? []);
+      // A single zone may still get another name when it is federated.
+      await bindAdministrators(
+        client,
+        namespace,
+        known.length < 2 ? [] : [...new Set([...own, ...others])].sort(),
+      );
     }
     if (known.length < 2) {
       terminal.out(`${namespace}: there is one zone; others have it as soon as they are tied\n`);

@@ -67,6 +67,14 @@ export function zonesAdvice(zones: readonly ZoneObject[]): string {
   if (zones.length === 1) {
     return 'One zone. To tie another to it: skein token create --new-zone NAME, then there skein join ADDRESS --token TOKEN\n';
   }
+  const lost = zones.find(
+    ({ spec, status }) =>
+      status?.state === 'silent' &&
+      (spec?.['addresses'] as readonly string[] | undefined)?.length === 0,
+  );
+  if (lost !== undefined) {
+    return `No address of zone ${lost.metadata?.name} is known. If it is running, create a new token with skein token create --new-zone NAME, and in the zone that joined run skein zones join ADDRESS --token TOKEN\n`;
+  }
   if (zones.length === 2) {
     return 'Two zones: if one is lost the other runs everything. For homes to move too, add a witness: skein token create --new-zone NAME --witness\n';
   }

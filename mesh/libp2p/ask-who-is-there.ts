@@ -9,7 +9,8 @@ import { JOIN_NONCE_BYTES, JOIN_PROTOCOL } from '../belonging/join-transcript.ts
 import { checkBearer } from '../belonging/membership-certificate.ts';
 import type { FoundMember } from '../links/found-member.ts';
 import { createFramedStream } from './framed-stream.ts';
-import { formatHostPort, parseHostPort, toMultiaddr } from './host-ports.ts';
+import { formatHostPort } from '../links/host-port.ts';
+import { parseHostPort, toMultiaddr } from './host-ports.ts';
 import { dialMember } from './token-meeting.ts';
 import { joinChallenge } from './join-messages.ts';
 import { createDialOnlyNode } from './node.ts';

@@ -10,12 +10,17 @@ import { abortWithin, asSkeinError, failed, ok, SkeinError } from '../../runtime
 import type { Clock, Logger, Result } from '../../runtime/index.ts';
 import { verifyEd25519 } from '../belonging/ed25519-signer.ts';
 import { judgeGuest } from '../ties/guest-judgement.ts';
-import type { GuestHandlers, GuestLink, GuestTransport } from '../ties/guest-transport.ts';
+import type {
+  GuestHandlers,
+  GuestLink,
+  GuestTransport,
+  ObservedAddress,
+} from '../ties/guest-transport.ts';
 import type { AdmissionGate } from './admission-gate.ts';
 import { firstOpen, within } from './dial-race.ts';
 import { createFramedStream } from './framed-stream.ts';
 import { openHeaded, readHeaded } from './headed-stream.ts';
-import { parseHostPort, toMultiaddr } from './host-ports.ts';
+import { fromMultiaddr, parseHostPort, toMultiaddr } from './host-ports.ts';
 import { admitMuxerOf } from './muxer-guard.ts';
 import { STREAMS_LIMIT } from './node.ts';
 import type { MemberNode } from './node.ts';
@@ -50,6 +55,12 @@ export interface Guests extends GuestTransport {
   readonly attend: (node: MemberNode, gate: AdmissionGate) => Promise<void>;
 }
 
+function sourceOf({ remoteAddr }: Connection): ObservedAddress | undefined {
+  const source = relayOf(remoteAddr) === undefined ? fromMultiaddr(remoteAddr) : undefined;
+  // A socket that listens on `::` shows IPv4 clients as mapped addresses.
+  return source && { host: source.host.replace(/^::ffff:(?=\d+\.)/, '') };
+}
+
 export function createGuests({ pass, clock, log }: GuestsOptions): Guests {
   const links = new Map<string, { readonly link: GuestLink; readonly connection: Connection }>();
   const stopping = new AbortController();
@@ -78,13 +89,19 @@ export function createGuests({ pass, clock, log }: GuestsOptions): Guests {
     return judged.value.name;
   };
 
-  const begin = (connection: Connection, zone: string, stream: Stream): GuestLink => {
+  const begin = (
+    connection: Connection,
+    zone: string,
+    stream: Stream,
+    remote: ObservedAddress | undefined,
+  ): GuestLink => {
     house?.gate.receive(connection);
     admitMuxerOf(stream);
     const link: GuestLink = {
       peer: connection.remotePeer.toString(),
       zone,
       isRelayed: relayOf(connection.remoteAddr) !== undefined,
+      remote,
       open: (service, header) =>
         openHeaded(connection, SERVICE_PROTOCOL, { service, header }, () => undefined),
       close: () => connection.abort(new SkeinError('stopped', 'the tie is closed')),
@@ -94,7 +111,11 @@ export function createGuests({ pass, clock, log }: GuestsOptions): Guests {
     return link;
   };
 
-  const greet = async (connection: Connection, zone: string): Promise<GuestLink> => {
+  const greet = async (
+    connection: Connection,
+    zone: string | undefined,
+    remote?: ObservedAddress,
+  ): Promise<GuestLink> => {
     const signal = abortWithin(stopping.signal, DIAL_DEADLINE_MS);
     try {
       const stream = await connection.newStream(HELLO_PROTOCOL, { signal });
@@ -105,7 +126,7 @@ export function createGuests({ pass, clock, log }: GuestsOptions): Guests {
       framed.end();
       if ('refused' in said) throw new SkeinError('unauthorized', said.refused);
       const found = judge(said.pass, connection);
-      if (found === zone) return begin(connection, zone, stream);
+      if (found === (zone ?? found)) return begin(connection, found, stream, remote);
       throw new SkeinError('unauthorized', `a peer of ${found} answers, not of ${zone}`);
     } catch (error) {
       connection.abort(asSkeinError(error));
@@ -121,7 +142,7 @@ export function createGuests({ pass, clock, log }: GuestsOptions): Guests {
       const zone = judge(said.pass, connection);
       framed.write({ pass: ownPass() });
       framed.end();
-      begin(connection, zone, stream);
+      begin(connection, zone, stream, sourceOf(connection));
     } catch (error) {
       const { message } = asSkeinError(error);
       log.debug('a guest was refused', { peer: connection.remotePeer.toString(), why: message });
@@ -191,18 +212,19 @@ export function createGuests({ pass, clock, log }: GuestsOptions): Guests {
         clock,
         signal: stopping.signal,
         attempt: async (address, signal) => {
-          const where = await toMultiaddr(parseHostPort(address));
+          const remote = parseHostPort(address);
+          const where = await toMultiaddr(remote);
           const connection = await within(clock, signal, DIAL_DEADLINE_MS, (own) =>
             node.services.wire.dial(where, own, () => undefined),
           );
-          return await greet(connection, zone);
+          return await greet(connection, zone, remote);
         },
         failed: (address, error) => why.push(`${address}: ${asSkeinError(error).message}`),
         late: (link) => link.close(),
       });
       if (won !== undefined) return ok(won.opened);
-      const sentence = `no peer of zone ${zone} answers: ${why.join('; ')}`;
-      return failed(new SkeinError('unavailable', sentence, { zone }));
+      const sentence = `no peer of ${zone === undefined ? 'another zone' : `zone ${zone}`} answers: ${why.join('; ')}`;
+      return failed(new SkeinError('unavailable', sentence, zone === undefined ? {} : { zone }));
     },
     dialThrough: async ({ peer, zone: via }, zone) => {
       const direct = [...links.values()].find(({ link }) => link.peer === peer)?.connection;

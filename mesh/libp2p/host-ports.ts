@@ -5,14 +5,10 @@ import { isIP } from 'node:net';
 import { multiaddr } from '@multiformats/multiaddr';
 import type { Multiaddr } from '@multiformats/multiaddr';
 import { SkeinError } from '../../runtime/index.ts';
+import type { HostPort } from '../links/host-port.ts';
 
 /** The default port of the mesh. */
 export const MESH_PORT = 7460;
-
-export interface HostPort {
-  readonly host: string;
-  readonly port: number;
-}
 
 /** Reads host, host:port, [v6]:port or a multiaddr with tcp. Throws invalid, naming the text. */
 export function parseHostPort(text: string, defaultPort = MESH_PORT): HostPort {
@@ -40,10 +36,6 @@ export function parseHostPort(text: string, defaultPort = MESH_PORT): HostPort {
   const host = match?.[1] ?? match?.[2];
   if (match === null || host === undefined) throw wrong();
   return { host, port: match[3] === undefined ? defaultPort : portOf(match[3], wrong) };
-}
-
-export function formatHostPort({ host, port }: HostPort): string {
-  return isIP(host) === 6 ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
 /**

@@ -13,14 +13,19 @@ const ANSWER_LIMIT_BYTES = 512 * 1024;
 export interface TieZoneOptions
   extends Omit<MeetingOptions, 'limitBytes'>, Pick<TieRequest, 'name' | 'entry'> {}
 
-/** Errors: those of `joinCluster`, and conflict when another zone has this name. */
-export const tieZone = (options: TieZoneOptions): Promise<Result<TieGrant>> =>
-  meetByToken({ ...options, limitBytes: ANSWER_LIMIT_BYTES }, async ({ stream, transcript }) => {
-    const { token, name, entry } = options;
-    const proof = proveTie(token.secret, transcript, { name, entry });
-    stream.write({ tokenId: token.id, proof, tie: { name, entry } });
-    const verdict = await stream.read(tieVerdict);
-    stream.end();
-    if ('refused' in verdict) throw refusal(verdict.refused);
-    return verdict.tied;
-  });
+/** Also returns the cluster that answered. Errors: those of `joinCluster`, and conflict when another zone has this name. */
+export const tieZone = (
+  options: TieZoneOptions,
+): Promise<Result<TieGrant & { readonly cluster: string }>> =>
+  meetByToken(
+    { ...options, limitBytes: ANSWER_LIMIT_BYTES },
+    async ({ stream, transcript, cluster }) => {
+      const { token, name, entry } = options;
+      const proof = proveTie(token.secret, transcript, { name, entry });
+      stream.write({ tokenId: token.id, proof, tie: { name, entry } });
+      const verdict = await stream.read(tieVerdict);
+      stream.end();
+      if ('refused' in verdict) throw refusal(verdict.refused);
+      return { ...verdict.tied, cluster };
+    },
+  );

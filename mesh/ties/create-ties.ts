@@ -7,6 +7,7 @@ import type { Duplex } from 'node:stream';
 import { z } from 'zod';
 import { failed, SkeinError } from '../../runtime/index.ts';
 import type { Clock, Logger, Random, Result, Timer } from '../../runtime/index.ts';
+import { formatHostPort } from '../links/host-port.ts';
 import type { Member, Mesh } from '../mesh.ts';
 import { joinStreams } from './joined-streams.ts';
 import type { GuestHandlers, GuestTransport, KnownZone } from './guest-transport.ts';
@@ -14,7 +15,7 @@ import { agesOf, heardFrom, isHeardIn, NOTHING_HEARD, SILENT_AFTER_MS } from './
 import { ownNews } from './own-news.ts';
 import type { OwnState } from './own-news.ts';
 import { talkOver } from './talk.ts';
-import { createTieDialling } from './tie-dialling.ts';
+import { ANY_ZONE, createTieDialling } from './tie-dialling.ts';
 import { createTie } from './tie.ts';
 import type { Tie } from './tie.ts';
 import { TIE_SERVICES } from './ties.ts';
@@ -25,7 +26,14 @@ const LOOK_EVERY_MS = 1_000;
 /** The protocol between peers of one zone. */
 const PASS_ON = 'tie';
 
-export interface TiesOptions {
+export interface FederationAddressing {
+  /** `host:port` through which this zone was federated. It is dialled while the charter lacks it and a zone is unreachable. */
+  readonly seed?: string | undefined;
+  /** The mesh port, which 1:1 NAT keeps. Undefined if the peer announces its addresses explicitly. */
+  readonly port?: number | undefined;
+}
+
+export interface TiesOptions extends FederationAddressing {
   readonly guests: GuestTransport;
   readonly mesh: Pick<
     Mesh,
@@ -51,7 +59,7 @@ const passedOn = z.object({
 type Handler = Parameters<Ties['handle']>[1];
 
 export function createTies(options: TiesOptions): Ties & { readonly stop: () => void } {
-  const { guests, mesh, clock, random, log } = options;
+  const { guests, mesh, clock, random, log, seed } = options;
   const ties = new Map<string, Tie>();
   const news = new Map<string, ZoneNews>();
   const handlers = new Map<TieService, Handler>();
@@ -70,12 +78,29 @@ export function createTies(options: TiesOptions): Ties & { readonly stop: () => 
     const known = options.others().find(({ name }) => name === zone)?.addresses ?? [];
     return [...new Set([...(news.get(zone)?.addresses ?? []), ...known])];
   };
+  const observedAddress = (zone: string): string | undefined => {
+    if (options.port === undefined) return undefined;
+    const [observed] = [...ties.values()].flatMap(
+      (tie) => (tie.link.zone === zone && tie.observed()) || [],
+    );
+    return observed && formatHostPort({ host: observed.host, port: observed.port ?? options.port });
+  };
+  const needsSeed = (): boolean => {
+    const others = options.others();
+    const isKnown = others.some(({ addresses }) => seed === undefined || addresses.includes(seed));
+    const isLinked = [...ties.values()].some(
+      ({ link: { remote } }) =>
+        remote?.port !== undefined &&
+        formatHostPort({ host: remote.host, port: remote.port }) === seed,
+    );
+    return !isKnown && !isLinked && others.some(({ name }) => tiesTo(name).length === 0);
+  };
   const dialling = createTieDialling({
     guests,
     clock,
     random,
-    isWanted: (zone) => isVoter() && tiesTo(zone).length === 0,
-    addresses: addressesOf,
+    isWanted: (zone) => isVoter() && (zone === ANY_ZONE ? needsSeed() : tiesTo(zone).length === 0),
+    addresses: (zone) => (zone === ANY_ZONE ? [seed!] : addressesOf(zone)),
     relays: (zone) => {
       const nowMs = clock.monotonicMs();
       const isHeard = nowMs - (hearing.indirectly.get(zone) ?? -Infinity) < SILENT_AFTER_MS;
@@ -131,10 +156,11 @@ export function createTies(options: TiesOptions): Ties & { readonly stop: () => 
           name,
           roundTripMs: tiesTo(name)[0]?.roundTripMs(),
           news: news.get(name),
+          observedAddress: observedAddress(name),
         })),
     );
     if (isChanged) for (const told of listeners) told();
-    dialling.look(others.map(({ name }) => name));
+    dialling.look([...others.map(({ name }) => name), ANY_ZONE]);
     // What was heard over a tie that is gone has to age.
     const isFading = others.some(({ name }) => isHeardIn(hearing, name, nowMs));
     const isBusy = others.length > 0 && (isVoter() || ties.size > 0 || isFading);

@@ -19,12 +19,21 @@ export interface KnownZone {
   readonly addresses: readonly string[];
 }
 
+/** The remote end of a direct link, as this peer sees it. */
+export interface ObservedAddress {
+  readonly host: string;
+  /** Only if this peer dialled: the source port of an incoming connection cannot be dialled. */
+  readonly port?: number | undefined;
+}
+
 export interface GuestLink {
   readonly peer: PeerId;
   /** The name of its zone. */
   readonly zone: string;
   /** Its bytes go through a third zone, which cannot read them. */
   readonly isRelayed: boolean;
+  /** Undefined for a relayed link. */
+  readonly remote?: ObservedAddress | undefined;
   readonly open: (service: string, header: unknown) => Promise<Result<Duplex>>;
   readonly close: () => void;
 }
@@ -41,8 +50,11 @@ export interface GuestHandlers {
 export interface GuestTransport {
   /** Links are refused until then. */
   readonly start: (handlers: GuestHandlers) => void;
-  /** Tries the addresses until a peer of this zone answers. The link is told by `up`, too. */
-  readonly dial: (zone: string, addresses: readonly string[]) => Promise<Result<GuestLink>>;
+  /** Tries the addresses until a peer of this zone answers, or of any zone if it is undefined. Also calls `up`. */
+  readonly dial: (
+    zone: string | undefined,
+    addresses: readonly string[],
+  ) => Promise<Result<GuestLink>>;
   /** The same through a peer of a third zone that has a direct link there. */
   readonly dialThrough: (relay: GuestLink, zone: string) => Promise<Result<GuestLink>>;
   readonly stop: () => void;

@@ -24,4 +24,5 @@ export const zoneNews = z.object({
 export const toldTie = z.object({
   roundTripMs: count.optional(),
   news: zoneNews.optional(),
+  observedAddress: text.optional(),
 }) satisfies z.ZodType<ToldTie>;

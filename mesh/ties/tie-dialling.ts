@@ -7,6 +7,9 @@ import type { GuestLink, GuestTransport } from './guest-transport.ts';
 const FIRST_PAUSE_MS = 300;
 const LONGEST_PAUSE_MS = 10_000;
 
+/** In place of a zone's name: whichever zone answers at the addresses. */
+export const ANY_ZONE = '';
+
 export interface TieDiallingOptions {
   readonly guests: Pick<GuestTransport, 'dial' | 'dialThrough'>;
   readonly clock: Clock;
@@ -34,7 +37,8 @@ export function createTieDialling(options: TieDiallingOptions): TieDialling {
 
   const reach = async (zone: string): Promise<boolean> => {
     const places = shuffled(random, addresses(zone));
-    if (places.length > 0 && (await guests.dial(zone, places)).ok) return true;
+    if (places.length > 0 && (await guests.dial(zone === ANY_ZONE ? undefined : zone, places)).ok)
+      return true;
     for (const relay of shuffled(random, relays(zone))) {
       if (!isWanted(zone)) return true;
       if ((await guests.dialThrough(relay, zone)).ok) return true;

@@ -5,7 +5,7 @@
 
 import { z } from 'zod';
 import type { Clock, Logger, Timer } from '../../runtime/index.ts';
-import type { GuestLink } from './guest-transport.ts';
+import type { GuestLink, ObservedAddress } from './guest-transport.ts';
 import { talkOver } from './talk.ts';
 import type { Talk } from './talk.ts';
 import { NEWS_LIMIT, zoneNews } from './news-values.ts';
@@ -22,6 +22,8 @@ interface Word {
   readonly ages: Readonly<Record<string, number>>;
   /** Its own news first, then those of zones that it hears; only what changed since the last word. */
   readonly news: readonly ZoneNews[];
+  /** In the first message: the address at which the sender sees the receiver. Release 0.2.0 neither sends nor reads it. */
+  readonly observed?: ObservedAddress | undefined;
 }
 
 const word = z.object({
@@ -29,6 +31,13 @@ const word = z.object({
   echo: z.object({ sentMs: z.number(), heldMs: z.number().nonnegative() }).optional(),
   ages: z.record(z.string().max(253), z.number().nonnegative()),
   news: z.array(zoneNews).max(NEWS_LIMIT),
+  observed: z
+    .object({
+      host: z.string().regex(/^[\w.:-]{1,253}$/),
+      port: z.number().int().min(1).max(65_535).optional(),
+    })
+    .optional()
+    .catch(undefined),
 }) satisfies z.ZodType<Word>;
 
 export interface TieOptions {
@@ -45,6 +54,8 @@ export interface Tie {
   readonly link: GuestLink;
   /** Undefined until both sides have spoken. */
   readonly roundTripMs: () => number | undefined;
+  /** This peer's address as the other side sees it, which differs from its own behind NAT. */
+  readonly observed: () => ObservedAddress | undefined;
   /** Hears the other side over a stream that it has opened. */
   readonly listen: (talk: Talk) => void;
   readonly stop: () => void;
@@ -56,6 +67,8 @@ export function createTie(options: TieOptions): Tie {
   const told = new Map<string, string>();
   let roundTripMs: number | undefined;
   let last: { readonly sentMs: number; readonly atMs: number } | undefined;
+  let observed: ObservedAddress | undefined;
+  let unsent = link.remote;
   let aliveMs = clock.monotonicMs();
   let timer: Timer | undefined;
   let isStopped = false;
@@ -66,7 +79,9 @@ export function createTie(options: TieOptions): Tie {
     const news = options.news().filter((one) => told.get(one.zone) !== JSON.stringify(one));
     for (const one of news) told.set(one.zone, JSON.stringify(one));
     const echo = last && { sentMs: last.sentMs, heldMs: nowMs - last.atMs };
-    return { sentMs: nowMs, ...(echo && { echo }), ages: options.ages(), news };
+    const first = unsent && { observed: unsent };
+    unsent = undefined;
+    return { sentMs: nowMs, ...(echo && { echo }), ...first, ages: options.ages(), news };
   };
 
   const speak = (talk: Talk): void => {
@@ -97,12 +112,14 @@ export function createTie(options: TieOptions): Tie {
   return {
     link,
     roundTripMs: () => roundTripMs,
+    observed: () => observed,
     listen: (talk) => {
       const hear = async (): Promise<void> => {
         for await (const said of talk.hear(word)) {
           if (isStopped) return;
           aliveMs = clock.monotonicMs();
           last = { sentMs: said.sentMs, atMs: aliveMs };
+          observed ??= said.observed;
           if (said.echo !== undefined) {
             roundTripMs = Math.max(0, aliveMs - said.echo.sentMs - said.echo.heldMs);
           }

@@ -42,6 +42,8 @@ export interface ToldTie {
   /** Absent unless it has a link there itself. */
   readonly roundTripMs?: number | undefined;
   readonly news?: ZoneNews | undefined;
+  /** `host:port` of this peer as that zone sees it. */
+  readonly observedAddress?: string | undefined;
 }
 
 /** Another zone as this peer sees it now. */

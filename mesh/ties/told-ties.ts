@@ -6,6 +6,7 @@ interface Heard {
   readonly name: string;
   readonly roundTripMs: number | undefined;
   readonly news: ZoneNews | undefined;
+  readonly observedAddress?: string | undefined;
 }
 
 /** A round trip is told again when it has become so many times longer or shorter. */
@@ -18,14 +19,18 @@ export function toldTies(
   let last: Readonly<Record<string, ToldTie>> = {};
   return (heard) => {
     const next = Object.fromEntries(
-      heard.map(({ name, roundTripMs, news }) => {
+      heard.map(({ name, roundTripMs, news, observedAddress }) => {
         const before = last[name]?.roundTripMs;
         const isNotable =
           before === undefined || roundTripMs === undefined || hasChanged(before, roundTripMs);
         const shown = isNotable ? roundTripMs : before;
         return [
           name,
-          { ...(shown !== undefined && { roundTripMs: Math.ceil(shown) }), ...(news && { news }) },
+          {
+            ...(shown !== undefined && { roundTripMs: Math.ceil(shown) }),
+            ...(news && { news }),
+            ...(observedAddress !== undefined && { observedAddress }),
+          },
         ];
       }),
     );

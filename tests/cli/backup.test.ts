@@ -96,6 +96,7 @@ describe('backups from the command line', () => {
         store,
         objects,
         zoneLog: { snapshot } as never,
+        mesh: { member: () => undefined } as never,
         secretKeys: undefined,
       },
       zone: 'default',

@@ -72,7 +72,7 @@ describe('spreading from the command line', function () {
     const binding = view.get('RoleBinding', 'shop', 'zone-administrators');
     assert.deepEqual(
       binding?.subjects?.map(({ name }) => name),
-      ['zone:office:system:masters'],
+      ['zone:office:system:masters', 'zone:paris:system:masters'],
     );
     const line = 'spread shop --over office,paris --prefer order --adopt --no-admins';
     assert.equal((await api.skein(line.split(' '))).code, 0);

@@ -15,7 +15,7 @@ export interface ZoneEntry {
   readonly apiAuthority: string;
   /** The keys that are going to replace these. */
   readonly next?: Pick<ZoneEntry, 'membershipKey' | 'apiAuthority'>;
-  /** Where its peers could be dialled when it joined: `host:port`; none behind NAT. */
+  /** Where its voters can be dialled, or could before: `host:port`, newest first. */
   readonly addresses: readonly string[];
   /** It votes and runs nothing. */
   readonly isWitness?: true;

@@ -1,5 +1,6 @@
 // What the command line does with the file of a backup.
 
+import { withoutWildcards } from '../../../mesh/index.ts';
 import { nodeDisk, readValues } from '../../../consensus/index.ts';
 import type { KubernetesObject, ObjectKey } from '../../kinds/kinds.ts';
 import { parseObject } from '../../objects/store/object-codec.ts';
@@ -27,7 +28,11 @@ export async function checkBackup(path: string, passphrase: string): Promise<Bac
   } finally {
     await close();
   }
-  return manifest;
+  const peers = manifest.peers.map(({ name, addresses }) => ({
+    name,
+    addresses: withoutWildcards(addresses),
+  }));
+  return { ...manifest, peers };
 }
 
 /** What the file of a volume says of it. */

@@ -1,5 +1,7 @@
 // Gathers what a backup contains: the state of the zone at one moment, and what is needed to found it again.
 
+import type { Mesh } from '../../../mesh/index.ts';
+import { currentAddresses } from '../../zone/federation/charter/own-entry.ts';
 import type { StoreView } from '../../../consensus/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
@@ -39,7 +41,7 @@ export interface BackupManifest {
 }
 
 export interface BackupSource {
-  readonly parts: Pick<OpenedParts, 'store' | 'objects' | 'zoneLog' | 'secretKeys'>;
+  readonly parts: Pick<OpenedParts, 'store' | 'objects' | 'zoneLog' | 'secretKeys' | 'mesh'>;
   readonly zone: string;
   /** While this peer holds it. */
   readonly authority: () => Authority | undefined;
@@ -72,7 +74,7 @@ export async function takeBackup(
     authority: base64(encodeAuthority(held)),
     secretKeys: (secretKeys?.all() ?? []).map(({ id, key }) => ({ id, key: base64(key) })),
     term: store.status().term,
-    peers: membersIn(store.view),
+    peers: membersIn(store.view, parts.mesh),
     claims: claimsWithData(objects.view),
   };
   const label: BackupLabel = {
@@ -95,12 +97,16 @@ const withoutAuthority = (): SkeinError =>
     { reason: 'no-authority' },
   );
 
-const membersIn = (view: StoreView): BackupManifest['peers'] =>
+/** A peer's record has the addresses with which it joined; the mesh knows the current ones. */
+const membersIn = (view: StoreView, mesh: Pick<Mesh, 'member'>): BackupManifest['peers'] =>
   view
     .range(peersPrefix, peersEnd)
     .kvs.map(({ value }) => parsePeer(value))
     .filter(({ endedAtMs }) => endedAtMs === undefined)
-    .map(({ name, addresses }) => ({ name, addresses }));
+    .map(({ peer, name, addresses }) => ({
+      name,
+      addresses: currentAddresses(mesh.member(peer)?.addresses ?? addresses, addresses),
+    }));
 
 const claimsWithData = (view: Pick<ObjectView, 'list'>): readonly string[] =>
   view

@@ -105,7 +105,7 @@ export interface HostAdmissionOptions {
   readonly log: Logger;
   readonly identity: Identity;
   readonly kept: KeptCredentials;
-  readonly meshListen: string;
+  readonly addresses: readonly string[];
   readonly clock: Clock;
   readonly random: Random;
   readonly issuer: Issuer;
@@ -247,7 +247,7 @@ export function createHostAdmission(options: HostAdmissionOptions): HostAdmissio
 
   const writeBeginning = async ({ store, objects }: OpenedParts) => {
     const { name, zone } = kept.current();
-    const founder = { identity, name, zone, addresses: [options.meshListen] };
+    const founder = { identity, name, zone, addresses: options.addresses };
     while (
       !isStopped &&
       !(await writeFounding(founder, kept.current(), founded!, { store, objects, clock, random }))

@@ -36,6 +36,11 @@ export interface Prepared {
   readonly address: string;
   readonly kept: KeptCredentials;
   readonly meshListen: string;
+  readonly meshPort: number;
+  /** `host:port` at which this machine accepts peers. Never a wildcard. */
+  readonly meshAddress: string;
+  /** `host:port` addresses that other peers dial. */
+  readonly addresses: readonly string[];
   /** The hosts by which this peer is reached, for its certificates. */
   readonly hosts: readonly string[];
   readonly apiPort: number;
@@ -64,14 +69,16 @@ export async function prepare(given: HostOptions): Promise<Prepared> {
     const logs = hostLogs(places.podLogs, options);
     const place = { peer: identity.peer, address, places, logInbox: logs.inbox };
     const drivers = await hostDrivers({ ...options, ...wishes }, place);
-    const announced = options.announce ?? [{ host: reachableHost(meshHost), port: meshPort }];
+    const local = { host: reachableHost(meshHost), port: meshPort };
+    const announced = options.announce ?? [local];
+    const addresses = announced.map(addressText);
     const credentials = await findMembership({
       path: places.credentials,
       identity,
       name: options.name,
       zone: options.zone,
       isWitness: options.isWitness === true,
-      addresses: announced.map(addressText),
+      addresses,
       join: options.join,
       restore: options.restore,
       ranges: options.ranges,
@@ -95,6 +102,9 @@ export async function prepare(given: HostOptions): Promise<Prepared> {
       address,
       kept: keepCredentials(places.credentials, credentials),
       meshListen: `${meshHost}:${meshPort}`,
+      meshPort,
+      meshAddress: addressText(local),
+      addresses,
       hosts: [...new Set([...announced.map(({ host }) => host), apiHost])],
       apiPort,
       api: `https://${apiHost}:${apiPort}`,

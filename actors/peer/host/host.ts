@@ -41,7 +41,13 @@ import { lateEditResource } from '../resources/late-edits.ts';
 import { zoneChanges } from '../resources/zone-changes.ts';
 import { newsOf } from '../open-ties.ts';
 import { version } from '../version.ts';
-import { otherZones, tieToOthers, zonePass } from './zone-tying.ts';
+import {
+  federateOnStart,
+  federationPorts,
+  otherZones,
+  tieToOthers,
+  zonePass,
+} from './zone-tying.ts';
 import type { TyingWish } from './zone-tying.ts';
 import { prepare } from './host-preparation.ts';
 import { warnOfOtherRanges } from './host-ranges.ts';
@@ -132,6 +138,7 @@ async function run(prepared: Prepared): Promise<HostedPeer> {
       ...machine.mesh,
       transport,
       guests: transport.guests,
+      federation: federationPorts(prepared),
       revocations: admission,
       selfElsewhere: twin.heard,
     },
@@ -279,13 +286,7 @@ async function run(prepared: Prepared): Promise<HostedPeer> {
         void hurryAll();
       }),
     );
-    const { tie } = prepared.options;
-    // A start with the same words ties nothing anew.
-    if (tie !== undefined && otherZones(peer.store.view).length === 0) {
-      const { identity, clock } = prepared;
-      const tied = await tieToOthers({ ...tie, name: credentials.zone }, peer, identity, clock);
-      if (!tied.ok) throw tied.error;
-    }
+    await federateOnStart(prepared, peer);
   } catch (error) {
     await server?.close(CLOSE_GRACE_MS);
     await peer.stop({ endPods: membership.isOver });
@@ -382,13 +383,13 @@ function hosted(
     await removeIfEmpty(podWorkDirectory(prepared.identity.peer, prepared.places.pods));
     await prepared.unlock();
   };
-  const { kept, identity, meshListen, api, places } = prepared;
+  const { kept, identity, meshAddress, api, places } = prepared;
   const credentials = kept.current();
   return {
     name: credentials.name,
     zone: credentials.zone,
     peerId: identity.peer,
-    meshAddress: meshListen,
+    meshAddress,
     api,
     nodeAddress: peer.work?.place.nodeAddress,
     tiedTo: otherZones(peer.store.view),

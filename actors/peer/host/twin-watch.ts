@@ -12,7 +12,7 @@ import { SkeinError, wait } from '../../../runtime/index.ts';
 import type { Credentials } from '../../zone/admission/file-credentials.ts';
 import type { Prepared } from './host-preparation.ts';
 
-type Parts = Pick<Prepared, 'identity' | 'startedMs' | 'meshListen' | 'clock'> & {
+type Parts = Pick<Prepared, 'identity' | 'startedMs' | 'meshAddress' | 'clock'> & {
   readonly options: Pick<Prepared['options'], 'log' | 'dataDirectory'>;
   readonly kept: { readonly current: () => Pick<Credentials, 'name' | 'membershipKey'> };
 };
@@ -31,7 +31,7 @@ export interface TwinWatch {
 
 /** `mustEnd` is called once, with a sentence for the owner. */
 export function watchForTwin(
-  { identity, kept, options, startedMs, meshListen, clock }: Parts,
+  { identity, kept, options, startedMs, meshAddress, clock }: Parts,
   mustEnd: (why: SkeinError) => void,
 ): TwinWatch {
   const { log, dataDirectory } = options;
@@ -61,12 +61,12 @@ export function watchForTwin(
     // As a stranger: nobody lets itself in.
     const found = await askWhoIsThere({ address, identity: generateIdentity(), authorityKey });
     if (found.peer !== identity.peer) return;
-    judge(found.startedMs ?? 0, `at ${meshListen} and at ${address}`);
+    judge(found.startedMs ?? 0, `at ${meshAddress} and at ${address}`);
   };
 
   return {
     heard: (addresses) => {
-      const others = addresses.filter((address) => address !== meshListen);
+      const others = addresses.filter((address) => address !== meshAddress);
       if (isAsking || over !== undefined || others.length === 0) return;
       isAsking = true;
       void Promise.allSettled(others.map(ask)).then(() => (isAsking = false));
@@ -74,7 +74,7 @@ export function watchForTwin(
     met: (otherMs) => {
       if (otherMs === metMs) return;
       metMs = otherMs;
-      judge(otherMs, `one of them at ${meshListen}`);
+      judge(otherMs, `one of them at ${meshAddress}`);
     },
     settled: async () => {
       const untilMs = clock.monotonicMs() + HEARD_MS;

@@ -1,5 +1,6 @@
 // Zones as API resources: what this peer sees of each, and tying this one to others.
 
+import { withoutWildcards } from '../../../mesh/index.ts';
 import type { Ties, ZoneSight } from '../../../mesh/index.ts';
 import type { Clock, Result } from '../../../runtime/index.ts';
 import type { Store } from '../../../consensus/index.ts';
@@ -95,7 +96,7 @@ function zoneObject(
     metadata: { name },
     spec: {
       cluster: entry?.cluster,
-      addresses: entry?.addresses ?? [],
+      addresses: withoutWildcards(entry?.addresses ?? []),
       // By which clients find its API at any peer, and know it.
       ...(entry !== undefined &&
         !isHere && { serverName: serverNameOf(name), apiAuthority: entry.apiAuthority }),

@@ -24,6 +24,8 @@ const schema = z.object({
   introductions: z.array(z.object({ peer: z.string(), addresses: z.array(z.string()) })),
   /** Set when somebody ended the membership: the message that said so. Only a new token brings this peer back. */
   ended: z.string().optional(),
+  /** At the founder of a zone, from its request to federate until the first link to another zone is up. */
+  isFederating: z.literal(true).optional(),
   /** At the founder of a zone that was restored: which backup it was. */
   restored: z.string().optional(),
   /** At a founder: the authority in base64, until it is stored in the zone's log. */

@@ -1,5 +1,6 @@
 // The log's records of the cluster, its authority, its tokens and its peers: their keys and types.
 
+import { withoutWildcards } from '../../../mesh/index.ts';
 import { prefixEnd } from '../../../consensus/index.ts';
 
 /** What everybody may know of an authority. */
@@ -107,5 +108,8 @@ export const rightsOf = ({ rights }: Pick<PeerRecord, 'rights'>): MemberRights =
 
 /** Parses a record that this program wrote. */
 export const parseToken = (text: string): TokenRecord => JSON.parse(text) as TokenRecord;
-export const parsePeer = (text: string): PeerRecord => JSON.parse(text) as PeerRecord;
+export function parsePeer(text: string): PeerRecord {
+  const record = JSON.parse(text) as PeerRecord;
+  return { ...record, addresses: withoutWildcards(record.addresses) };
+}
 export const parseCluster = (text: string): ClusterRecord => JSON.parse(text) as ClusterRecord;

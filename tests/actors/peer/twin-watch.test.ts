@@ -35,7 +35,7 @@ describe('two machines with one identity', () => {
       kept,
       options: { log, dataDirectory: '/data' },
       startedMs,
-      meshListen: '127.0.0.1:1',
+      meshAddress: '127.0.0.1:1',
       clock,
     };
     const watch = watchForTwin(parts, (why) => ends.push(why));

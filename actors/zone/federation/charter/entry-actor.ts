@@ -1,7 +1,8 @@
-// The duty that keeps this zone's entry in the charter true, so that others let its peers in when its keys change.
+// The duty that keeps this zone's entry in the charter true, so that others let its peers in and can dial them.
 
 import { prefixEnd } from '../../../../consensus/index.ts';
 import type { Store } from '../../../../consensus/index.ts';
+import type { Mesh, Ties } from '../../../../mesh/index.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import { charterKey, charterOf, ownZone } from '../../../objects/zones/charter.ts';
@@ -10,14 +11,17 @@ import type { DutyDefinition } from '../../duties/duty.ts';
 import { WORK_SUPERVISION, workName } from '../../duties/duty.ts';
 import { whileTied } from '../while-tied.ts';
 import { correctedEntry } from './own-entry.ts';
+import { isQuorum } from './quorum.ts';
 
 const NAME = 'zone-entry';
-/** After a change that other zones did not answer. */
-const RETRY_MS = 30_000;
+/** Covers a change that other zones did not answer, and changes of voters and their addresses, which send no event. */
+const CHECK_INTERVAL_MS = 15_000;
 
 export interface EntryParts {
   readonly store: Pick<Store, 'view' | 'watch'>;
   readonly charter: Pick<CharterDesk, 'change'>;
+  readonly ties: Pick<Ties, 'zones'>;
+  readonly mesh: Pick<Mesh, 'onMember'>;
   /** What is true of this zone. */
   readonly entry: () => Result<ZoneEntry>;
   /** The prefixes of the records on which that depends. */
@@ -36,12 +40,16 @@ interface EntryState extends EntryParts {
 const LOOK: EntryMessage = { type: 'look' };
 
 function look(state: EntryState, ctx: Context<EntryMessage>): EntryState {
-  const { store, charter, entry, isChanging } = state;
+  const { store, charter, entry, isChanging, ties } = state;
+  ctx.after('look', CHECK_INTERVAL_MS, LOOK);
   const self = ownZone(store.view);
   const present = entry();
   const written = self === undefined ? undefined : charterOf(store.view)?.zones[self];
   if (isChanging || self === undefined || written === undefined || !present.ok) return state;
   if (correctedEntry(written, present.value) === undefined) return state;
+  // An attempt writes to the Raft log, and cannot succeed without the voting zones.
+  const reachable = ties.zones().flatMap(({ name, isHeard }) => (isHeard ? [name] : []));
+  if (!isQuorum(charterOf(store.view)!, new Set([self, ...reachable]))) return state;
   ctx.run(
     () =>
       charter.change((before) => {
@@ -64,18 +72,20 @@ const entryActor: Actor<EntryMessage, EntryState, EntryParts> = {
     const stops = [charterKey, ...from].map((prefix) =>
       store.watch(prefix, prefixEnd(prefix), store.view.revision(), { events: wake, ended: wake }),
     );
+    const stopMembers = parts.mesh.onMember((event) => {
+      if (event.type === 'facts' && event.keys.includes('ties')) wake();
+    });
     wake();
-    return { ...parts, isChanging: false, stops };
+    return { ...parts, isChanging: false, stops: [...stops, stopMembers] };
   },
   receive: (state, message, ctx) => {
     if (message.type === 'look') return look(state, ctx);
     const { outcome } = message;
     const rested = { ...state, isChanging: false };
     if (outcome.ok) return look(rested, ctx);
-    ctx.log.warn('other zones do not know the keys of this one yet', {
+    ctx.log.warn('other zones do not know the current keys or addresses of this zone yet', {
       why: outcome.error.message,
     });
-    ctx.after('look', RETRY_MS, LOOK);
     return rested;
   },
   stopped: ({ stops }) => stops.forEach((stop) => stop()),

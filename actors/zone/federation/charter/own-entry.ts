@@ -1,25 +1,45 @@
-// Whether the charter still says of this zone what is true: its keys, and an address at which somebody is. Pure.
+// Keeps this zone's entry in the charter current: its keys, and the addresses at which other zones can dial it. Pure.
 
+import { withoutWildcards } from '../../../../mesh/index.ts';
+import type { Member } from '../../../../mesh/index.ts';
 import { sameValue } from '../../../kinds/rules/field-rules.ts';
 import type { ZoneEntry } from '../../../objects/zones/charter.ts';
+
+/** Enough for a public and a private address of five voters, and a DNS name or two. */
+const ADDRESSES_LIMIT = 12;
+
+/**
+ * A peer that listens on a wildcard gossips the address of every interface, including those of the pod network. Its
+ * first address counts, and those with which it joined. Relay hints are of use only within the zone.
+ */
+export const currentAddresses = (
+  gossiped: readonly string[],
+  recorded: readonly string[],
+): readonly string[] =>
+  gossiped
+    .filter((address) => !address.startsWith('relay:'))
+    .filter((address, index) => index === 0 || recorded.includes(address));
+
+/** The addresses at which other zones see this peer. */
+export const observedAddresses = ({ ties = {} }: Member['facts']): readonly string[] =>
+  Object.values(ties).flatMap(({ observedAddress }) => observedAddress ?? []);
+
+/**
+ * Earlier addresses stay, after the current ones, until the list is full: a public address or a DNS name is observed
+ * only while a link uses it, and is needed when no link is up.
+ */
+export function withAddresses(entry: ZoneEntry, current: readonly string[]): ZoneEntry {
+  const merge = (addresses: readonly string[]): readonly string[] =>
+    [...new Set(withoutWildcards(addresses))].slice(0, ADDRESSES_LIMIT);
+  const written = withoutWildcards(entry.addresses);
+  const isComplete = merge(current).every((address) => written.includes(address));
+  return { ...entry, addresses: isComplete ? written : merge([...current, ...written]) };
+}
 
 /** The entry as it should be; undefined when it is good as it is. */
 export function correctedEntry(written: ZoneEntry, present: ZoneEntry): ZoneEntry | undefined {
   const { membershipKey, apiAuthority, next, addresses } = present;
-  const hasOldKeys =
-    written.membershipKey !== membershipKey ||
-    written.apiAuthority !== apiAuthority ||
-    !sameValue(written.next, next);
-  // Machines come and go, and others hear of that by news. Only who has heard nothing for long needs the charter.
-  const isFound =
-    addresses.length === 0 || written.addresses.some((address) => addresses.includes(address));
-  if (!hasOldKeys && isFound) return undefined;
-  const { next: _, ...rest } = written;
-  return {
-    ...rest,
-    membershipKey,
-    apiAuthority,
-    ...(next !== undefined && { next }),
-    ...(!isFound && { addresses }),
-  };
+  const { next: _, ...rest } = withAddresses(written, addresses);
+  const corrected = { ...rest, membershipKey, apiAuthority, ...(next !== undefined && { next }) };
+  return sameValue(corrected, written) ? undefined : corrected;
 }

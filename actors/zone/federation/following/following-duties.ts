@@ -9,14 +9,17 @@ import { needsController } from './needs.ts';
 import { placementStatusController } from './placement-status.ts';
 import { spreadingDuty } from './spreading-actor.ts';
 import type { SpreadingParts } from './spreading-actor.ts';
+import { zoneAdministratorsController } from './zone-administrators.ts';
 
 export const followingDuties = (
   parts: FollowingParts & SpreadingParts,
 ): readonly DutyDefinition[] => [
   followingDuty(parts),
   spreadingDuty(parts),
-  ...[placementStatusController, needsController].map((controller) => ({
-    ...controllerDuty(controller(parts.store), parts.objects),
-    need: whileTied(parts.store),
-  })),
+  ...[placementStatusController, needsController, zoneAdministratorsController].map(
+    (controller) => ({
+      ...controllerDuty(controller(parts.store), parts.objects),
+      need: whileTied(parts.store),
+    }),
+  ),
 ];
