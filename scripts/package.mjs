@@ -89,7 +89,8 @@ function makeArchive(processor, executable) {
     cpSync(path, join(folder, path), { recursive: true });
   }
   const archive = join(release, `${name}-linux-${processor}.tar.gz`);
-  run('tar', ['-czf', archive, '--owner=0', '--group=0', '-C', release, name]);
+  run('tar', ['-czf', `${archive}.partial`, '--owner=0', '--group=0', '-C', release, name]);
+  renameSync(`${archive}.partial`, archive);
   rmSync(folder, { recursive: true });
   return archive;
 }

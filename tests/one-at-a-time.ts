@@ -10,6 +10,7 @@ const TURNS = {
   clients: 19_992,
   releases: 19_993,
   go: 19_994,
+  packaging: 19_995,
 } as const;
 
 type End = () => void;

@@ -11,7 +11,6 @@ import type { ApiList, ApiObject } from '../../cli/watch.ts';
 import { nodeDisk, surveyLog } from '../../consensus/index.ts';
 import { HANG_MS } from '../patience.ts';
 import { PROGRAM } from '../program.ts';
-import { skipBecause } from '../skip-because.ts';
 import { isReady, PODS_PATH } from './cluster.ts';
 import { releasedProgram } from './released-build.ts';
 import { createSmallZone, eventually, insist } from './small-zone.ts';
@@ -202,10 +201,8 @@ describe('an upgrade from the first release', function () {
   this.timeout(45 * 60_000);
   let old: string;
 
-  before(async function () {
-    const found = await releasedProgram();
-    skipBecause(this, 'released build', 'missing' in found ? found.missing : undefined);
-    if ('program' in found) old = found.program;
+  before(async () => {
+    old = await releasedProgram('0.1.0');
   });
 
   it('goes one by one, back and finally through, and nobody notices', async () => {
