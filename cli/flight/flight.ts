@@ -19,6 +19,8 @@ import type { ChildPeer } from './child-peer.ts';
 import { exitText } from './child-peer.ts';
 import type { Flock } from './flock.ts';
 import { clientOf, createFlock, PEER_NAMES } from './flock.ts';
+import { podProblems } from './pod-problems.ts';
+import type { DemoEvent, DemoPod } from './pod-problems.ts';
 import type { PinnedPorts } from './ports.ts';
 import { answersOf, frontOf } from './service-check.ts';
 import { flightSummary, zonesSummary } from './summary.ts';
@@ -30,6 +32,7 @@ const REPLICAS = 3;
 const SHARED_NAMESPACE = 'shop';
 const READY_MS = 180_000;
 const ANSWER_MS = 60_000;
+const PROBLEMS_INTERVAL_MS = 10_000;
 
 export interface FlightOptions {
   readonly directory: string;
@@ -71,6 +74,36 @@ async function applyExample(client: Client, namespace: string, tell: (words: str
   return resources.named('deployments');
 }
 
+/** Prints each reason for which a pod is not ready, once. Returns a function that stops it. */
+function reportProblems(
+  clients: readonly Client[],
+  namespace: string,
+  tell: (words: string) => void,
+): () => void {
+  const reported = new Set<string>();
+  const report = async (client: Client): Promise<void> => {
+    const list = async <T>(plural: string): Promise<readonly T[]> =>
+      (
+        await client.json<{ readonly items: readonly T[] }>({
+          path: `/api/v1/namespaces/${namespace}/${plural}`,
+        })
+      ).items;
+    for (const problem of podProblems(
+      await list<DemoPod>('pods'),
+      await list<DemoEvent>('events'),
+    )) {
+      if (!reported.has(problem)) tell(`a pod is not ready: ${problem}`);
+      reported.add(problem);
+    }
+  };
+  // The wait for the replicas reports a peer that does not answer.
+  const timer = setInterval(
+    () => void Promise.allSettled(clients.map(report)),
+    PROBLEMS_INTERVAL_MS,
+  );
+  return () => clearInterval(timer);
+}
+
 /** Applies the example and returns its address at each peer. */
 async function bringUp(
   flock: Flock,
@@ -81,8 +114,9 @@ async function bringUp(
   const accesses = flock.accesses();
   const client = createClient({ peers: accesses, mayMoveOn: true, note: tell });
   const clients = accesses.map(clientOf);
+  const namespace = options.hasZones ? SHARED_NAMESPACE : 'default';
+  const stopReporting = reportProblems(clients, namespace, tell);
   try {
-    const namespace = options.hasZones ? SHARED_NAMESPACE : 'default';
     if (options.hasZones) await spread(client, namespace);
     const resource = await applyExample(client, namespace, tell);
     const place = { resource, namespace, name: 'hello' };
@@ -108,6 +142,7 @@ async function bringUp(
     tell(`the service answers from ${new Set(answers).size} different pods`);
     return fronts.map(({ address }, index) => [accesses[index]!.name, address]);
   } finally {
+    stopReporting();
     for (const one of [client, ...clients]) one.close();
   }
 }
@@ -177,6 +212,7 @@ export async function fly(options: FlightOptions): Promise<number> {
     if (!interrupted.aborted) {
       const failure = asFailure(error);
       terminal.err(`skein: ${failure.message}\n`);
+      terminal.err(`The peers' logs are in ${directory}.\n`);
       code = failure.exitCode;
     }
   }

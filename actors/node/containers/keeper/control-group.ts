@@ -1,6 +1,8 @@
 // Creates, configures, reads and removes Linux control groups, v1 (a tree per controller) and v2 (unified).
 
 import {
+  accessSync,
+  constants,
   existsSync,
   mkdirSync,
   readdirSync,
@@ -43,6 +45,12 @@ export function makeGroup(path: string, resources: ContainerResources): void {
     writeFileSync(join(isUnified() ? ROOT : `${ROOT}/${name}`, path, file), value);
   }
   if (memoryLimitBytes !== undefined) limitSwap(path, memoryLimitBytes);
+}
+
+/** Throws unless this user may create groups below `path`. The group may exist already and belong to another user. */
+export function claimGroup(path: string): void {
+  makeGroup(path, {});
+  for (const tree of trees()) accessSync(join(tree, path), constants.W_OK);
 }
 
 /** Without this limit, memory beyond the other one would be swapped. Not every kernel supports it. */

@@ -131,6 +131,9 @@ function whyNotStarted(config: ProcessConfig, error: NodeJS.ErrnoException): str
   if (!existsSync(config.workingDirectory)) {
     return `working directory "${config.workingDirectory}" does not exist on this machine`;
   }
+  if (error.path?.startsWith('/sys/fs/cgroup/') === true) {
+    return `cannot set up the container's cgroup: ${error.message}`;
+  }
   if (error.code === 'ENOENT') {
     return `exec: "${program}": no such program on this machine (PATH is ${config.environment['PATH']})`;
   }

@@ -1,5 +1,6 @@
 // Reads this machine's capacity for pods and its current load.
 
+import { spawnSync } from 'node:child_process';
 import { availableParallelism, cpus, freemem, totalmem } from 'node:os';
 import { existsSync, readdirSync, readFileSync, statfsSync } from 'node:fs';
 import { bytesQuantity } from '../../../kinds/values/quantity.ts';
@@ -107,8 +108,29 @@ export function cpuTimes(): { readonly busy: number; readonly total: number } {
   return { busy, total };
 }
 
+const MAC_MEMORY_INTERVAL_MS = 10_000;
+let macMemory: { readonly percent: number; readonly readAtMs: number } | undefined;
+
+/**
+ * The figure that `memory_pressure` prints. `freemem()` counts only unused pages on macOS, often less than 100 MiB on a
+ * healthy machine. If the figure cannot be read, all memory counts as available, so that no pod is evicted on a guess.
+ */
+function availablePercentOnMac(): number {
+  const nowMs = performance.now();
+  if (macMemory === undefined || nowMs - macMemory.readAtMs > MAC_MEMORY_INTERVAL_MS) {
+    const { stdout } = spawnSync('sysctl', ['-n', 'kern.memorystatus_level'], {
+      encoding: 'utf8',
+      timeout: 1_000,
+    });
+    const percent = Number(stdout);
+    macMemory = { percent: percent > 0 && percent <= 100 ? percent : 100, readAtMs: nowMs };
+  }
+  return macMemory.percent;
+}
+
 /** The memory that is available without swapping. Only the free memory would count page cache as used. */
 export function availableMemory(): number {
+  if (process.platform === 'darwin') return (totalmem() * availablePercentOnMac()) / 100;
   if (process.platform !== 'linux') return freemem();
   const match = /^MemAvailable:\s+(\d+) kB$/m.exec(readFileSync('/proc/meminfo', 'latin1'));
   return match === null ? freemem() : Number(match[1]) * 1_024;

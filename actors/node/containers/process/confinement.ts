@@ -4,7 +4,7 @@ import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Logger, Result } from '../../../../runtime/index.ts';
 import type { ContainerConfig, ContainerResources } from '../driver/container-config.ts';
 import { mayLowerScore } from '../keeper/confined-spawn.ts';
-import { hasGroup, makeGroup, weighGroup } from '../keeper/control-group.ts';
+import { claimGroup, hasGroup, makeGroup, weighGroup } from '../keeper/control-group.ts';
 import { PODS_CGROUP } from '../manifest/pod-cgroup.ts';
 import type { KeptPod, Confinement } from './kept-pod.ts';
 import { instanceOf } from './pod-directory.ts';
@@ -24,7 +24,7 @@ export function createConfinement(log: Logger): Confine {
   let hasGroups: boolean | undefined;
   const tryGroups = (): boolean => {
     try {
-      makeGroup(PODS_CGROUP, {});
+      claimGroup(PODS_CGROUP);
       return true;
     } catch (error) {
       say('limits of CPU and memory', (error as Error).message);

@@ -1,20 +1,14 @@
 // A peer's connection to the keeper of one pod.
 
-import { closeSync, openSync } from 'node:fs';
-import { connect } from 'node:net';
 import type { Socket } from 'node:net';
-import { join } from 'node:path';
-import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import { createLineReader } from '../keeper/keeper-protocol.ts';
 import type { InstanceStatus, KeeperCommand, KeeperReply } from '../keeper/keeper-protocol.ts';
-import { KEEPER_SOCKET } from '../keeper/pod-files.ts';
+import { openKeeperSocket } from './keeper-socket.ts';
 
 /** The most unanswered requests to one keeper. */
 const PENDING_LIMIT = 1_000;
-
-/** The longest path of a unix socket that every system accepts (sun_path has 104 to 108 bytes). */
-const SOCKET_PATH_BYTES = 100;
 
 export interface KeeperClient {
   /** Resolves with the keeper's answer. Errors: invalid (refused), unavailable (the keeper is gone), overloaded. */
@@ -33,10 +27,10 @@ export function connectKeeper(
   podPath: string,
   events: KeeperEvents,
 ): Promise<Result<KeeperClient>> {
-  const reached = reachableSocketPath(podPath);
+  const reached = openKeeperSocket(podPath);
   if (!reached.ok) return Promise.resolve(reached);
   const pending = new Map<number, (reply: Result<readonly InstanceStatus[]>) => void>();
-  const socket = connect(reached.value.path);
+  const socket = reached.value;
   let nextId = 1;
   let isClosed = false;
   const gone = (): Result<never> =>
@@ -76,7 +70,6 @@ export function connectKeeper(
     });
     socket.on('connect', () => resolve(ok(client)));
     socket.on('close', () => {
-      reached.value.release();
       for (const settle of pending.values()) settle(gone());
       pending.clear();
       if (!isClosed) events.lost();
@@ -95,32 +88,4 @@ export function readLines(socket: Socket, receive: (line: string) => void): void
       socket.destroy(error as Error);
     }
   });
-}
-
-/**
- * A path to a keeper's socket that is short enough: if the normal one is too long, it leads through an open directory.
- */
-export function reachableSocketPath(podPath: string): Result<{
-  readonly path: string;
-  readonly release: () => void;
-}> {
-  const path = join(podPath, KEEPER_SOCKET);
-  if (Buffer.byteLength(path) <= SOCKET_PATH_BYTES) return ok({ path, release: () => {} });
-  if (process.platform !== 'linux') {
-    return failed(
-      new SkeinError(
-        'invalid',
-        `${path} is too long for a socket: choose a shorter data directory`,
-      ),
-    );
-  }
-  try {
-    const directory = openSync(podPath, 'r');
-    return ok({
-      path: `/proc/self/fd/${directory}/${KEEPER_SOCKET}`,
-      release: () => closeSync(directory),
-    });
-  } catch (error) {
-    return failed(asSkeinError(error));
-  }
 }

@@ -1,13 +1,13 @@
 // Attaches a peer to a running container: converts the keeper's lines to the streams of a session.
 
-import { connect } from 'node:net';
 import { PassThrough, Writable } from 'node:stream';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import type { ExecSession } from '../../../objects/pod-streams.ts';
 import { ATTACHED_BYTES } from '../keeper/keeper-protocol.ts';
 import type { AttachedInput, KeeperReply } from '../keeper/keeper-protocol.ts';
-import { reachableSocketPath, readLines } from './keeper-client.ts';
+import { readLines } from './keeper-client.ts';
+import { openKeeperSocket } from './keeper-socket.ts';
 
 /** Errors: not-found (it is not running), unavailable (no keeper), unsupported (an older keeper). */
 export function attachKept(
@@ -15,9 +15,9 @@ export function attachKept(
   instance: string,
   stdin: boolean,
 ): Promise<Result<ExecSession>> {
-  const reached = reachableSocketPath(podPath);
+  const reached = openKeeperSocket(podPath);
   if (!reached.ok) return Promise.resolve(reached);
-  const socket = connect(reached.value.path);
+  const socket = reached.value;
   const [stdout, stderr] = [new PassThrough(), new PassThrough()];
   const say = (said: AttachedInput, done?: () => void): void => {
     if (socket.writable) socket.write(`${JSON.stringify(said)}\n`, () => done?.());
@@ -43,7 +43,6 @@ export function attachKept(
     );
     const exited = new Promise<Result<number>>((settle) => {
       socket.once('close', () => {
-        reached.value.release();
         stdout.end();
         stderr.end();
         input.destroy();
