@@ -22,3 +22,10 @@ export type {
   ListenAddress,
 } from './peer/host/host-options.ts';
 export { lockFor, newPassphrase } from './zone/backup/backup-cipher.ts';
+export {
+  isRestorePending,
+  PENDING_RESTORE,
+  withPendingRestore,
+} from './objects/storage/pending-restore.ts';
+export { nodeOfLocalVolume } from './objects/volume-claims.ts';
+export { BUILT_IN_IMAGE } from './objects/images/built-in-image.ts';

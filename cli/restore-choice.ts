@@ -8,6 +8,7 @@ import type { Invocation } from './command.ts';
 import type { FlagDefinitions } from './flags.ts';
 import { refused, wrongUsage } from './failure.ts';
 import { neededPassphrase, passphraseFlag } from './passphrase.ts';
+import { hasData } from './volumes/claim-data.ts';
 
 export const restoreFlags: FlagDefinitions = {
   restore: {
@@ -58,13 +59,29 @@ async function restoreChoice(
     .join('');
   terminal.err(`Cluster ${cluster} begins again as of ${createdAt}, without its old machines:\n`);
   terminal.err(machines);
-  if (claims.length > 0) {
-    const sentence = 'Claims with their data on a disk of these machines begin empty';
-    const remedy = 'skein restore fills them later, if the backup has their data';
-    terminal.err(`${sentence} (${remedy}):\n${claims.map((claim) => `  ${claim}\n`).join('')}`);
-  }
+  terminal.err(claimsText(given, file, claims));
   if (args.isSet('yes') !== true) await agree(invocation);
   return { file, passphrase };
+}
+
+/** `claims` are NAMESPACE/NAME. */
+function claimsText(given: string, file: string, claims: readonly string[]): string {
+  const saved = claims.filter((claim) => {
+    const [namespace = '', name = ''] = claim.split('/');
+    return hasData(file, { namespace, name });
+  });
+  const section = (title: string, names: readonly string[]): string =>
+    names.length === 0 ? '' : `${title}:\n${names.map((name) => `  ${name}\n`).join('')}`;
+  return (
+    section(
+      `The backup has the data of these claims. If it was on a disk of these machines, their pods wait until \`skein restore ${given} --volumes\` has filled them`,
+      saved,
+    ) +
+    section(
+      `These claims have no file in ${given}.volumes. If their data was on a disk of these machines, they begin empty`,
+      claims.filter((claim) => !saved.includes(claim)),
+    )
+  );
 }
 
 async function agree({ terminal }: Invocation): Promise<void> {

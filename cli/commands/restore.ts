@@ -10,6 +10,7 @@ import type { Resource, Resources } from '../resources.ts';
 import { fullName, pathOf, targetsOf } from '../resources.ts';
 import { fileOf, fillClaim, hasData } from '../volumes/claim-data.ts';
 import { podsWith } from '../volumes/claim-holder.ts';
+import { fillPendingClaims } from '../volumes/pending-claims.ts';
 import type { ApiObject } from '../watch.ts';
 
 const LEFT = 'is there, and is left as it is';
@@ -21,8 +22,24 @@ interface Settings {
   readonly overwrites: boolean;
 }
 
+async function restoreVolumes(invocation: Invocation): Promise<number> {
+  const { args, terminal } = invocation;
+  const [file, ...more] = args.positionals;
+  const isNarrowed = args.text('namespace') !== undefined || more.length > 0;
+  if (file === undefined || isNarrowed || args.isSet('overwrite') || args.isSet('dry-run')) {
+    throw wrongUsage(
+      '--volumes fills all claims that wait for their data: name only the file. Claims that are restored by name or namespace get their data without it.',
+      'restore',
+    );
+  }
+  const passphrase = await neededPassphrase(args, terminal);
+  return fillPendingClaims(invocation, resolve(terminal.directory, file), passphrase);
+}
+
 async function restore(invocation: Invocation): Promise<number> {
   const { args, terminal, session } = invocation;
+  if (args.isSet('volumes') === true) return restoreVolumes(invocation);
+  const { withPendingRestore } = await import('../../actors/index.ts');
   const { objects, file, passphrase } = await chosenObjects(invocation);
   const { client, resources } = await session();
   const known = await resources();
@@ -38,7 +55,9 @@ async function restore(invocation: Invocation): Promise<number> {
     const claim = claimWithData(file, object);
     let done: string;
     try {
-      done = await bringBack(client, resource, object, settings, claim !== undefined);
+      // A pod that already waits for the claim must not start before it is filled.
+      const wanted = claim === undefined ? object : withPendingRestore(object as object);
+      done = await bringBack(client, resource, wanted, settings, claim !== undefined);
       terminal.out(`${name} ${done}${settings.isDryRun ? ' (dry run)' : ''}\n`);
     } catch (error) {
       const failure = asFailure(error);
@@ -50,10 +69,11 @@ async function restore(invocation: Invocation): Promise<number> {
     // Before the pods that use it are there.
     if (claim === undefined || done === LEFT || settings.isDryRun) continue;
     const isNew = done === RESTORED;
-    const held = { ...claim, isNew };
+    const path = pathOf(resource, claim.namespace, claim.name);
+    const { spec } = await client.json<ApiObject>({ path });
+    const held = { ...claim, volumeName: spec?.['volumeName'] as string | undefined };
     const fill = fillClaim(invocation, file, held, passphrase);
     const createdAt = await fill.catch(async (error: unknown) => {
-      const path = pathOf(resource, claim.namespace, claim.name);
       const remove = () => client.json({ method: 'DELETE', path });
       throw await withoutData(name, fileOf(file, claim), error, isNew ? remove : undefined);
     });
@@ -92,7 +112,10 @@ async function chosenObjects({ args, terminal, session }: Invocation): Promise<{
   const [file, ...words] = args.positionals;
   if (file === undefined) throw wrongUsage('Name the file of a backup.', 'restore');
   if (words.length === 0 && args.text('namespace') === undefined) {
-    throw wrongUsage('Say what to bring back: --namespace NAME, or KIND/NAME.', 'restore');
+    throw wrongUsage(
+      'Say what to bring back: --namespace NAME, KIND/NAME or --volumes.',
+      'restore',
+    );
   }
   const passphrase = await neededPassphrase(args, terminal);
   const { resources, namespace } = await session();
@@ -150,7 +173,8 @@ async function bringBack(
   if (found !== undefined && !overwrites) return LEFT;
   // The claim itself stays, since its volume cannot change.
   if (found !== undefined && hasFiles) {
-    await refuseUsed(client, namespace, name);
+    const { isRestorePending } = await import('../../actors/index.ts');
+    if (!isRestorePending(found as object)) await refuseUsed(client, namespace, name);
     return 'is there, and gets its data';
   }
   if (!isDryRun && found === undefined) {
@@ -198,10 +222,11 @@ function emptyClaims(objects: readonly ApiObject[]): string {
 export const restoreCommand: Command = {
   name: 'restore',
   summary: 'Bring back objects from a backup',
-  usage: 'FILE --namespace NAME | FILE KIND/NAME…',
+  usage: 'FILE --namespace NAME | FILE KIND/NAME… | FILE --volumes',
   flags: {
     ...namespaceFlag,
     ...passphraseFlag,
+    volumes: { help: 'fill the claims that wait for their data after --restore' },
     overwrite: { help: 'also write over objects that are there' },
     'dry-run': { help: 'say what would be done, and change nothing' },
   },
@@ -209,6 +234,7 @@ export const restoreCommand: Command = {
   examples: [
     'skein restore cluster.backup --namespace shop --dry-run',
     'skein restore cluster.backup deployment/web secret/keys -n shop',
+    'skein restore cluster.backup --volumes',
   ],
   run: restore,
 };

@@ -9,12 +9,13 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import type { Client } from '../client.ts';
 import type { Invocation } from '../command.ts';
-import { asFailure } from '../failure.ts';
+import { asFailure, isNotFound, refused } from '../failure.ts';
 import type { ApiList, ApiObject } from '../watch.ts';
-import { holdingClaim, VOLUME } from './claim-holder.ts';
-import type { HeldClaim } from './claim-holder.ts';
+import { withMountedClaim } from './claim-holder.ts';
+import type { ClaimMount } from './claim-holder.ts';
 import { atOneMoment } from './frozen-claim.ts';
 import type { SavedClaim } from './frozen-claim.ts';
+import type { HeldClaim } from './holder-pod.ts';
 
 /** Loaded only when needed, since it loads the whole peer. */
 const load = () => import('../../actors/index.ts');
@@ -36,11 +37,14 @@ const bodyOf = (spec: object) => ({ apiVersion: 'skein.dev/v1', kind: 'VolumeDat
 /** The claims that have a volume with files. */
 export async function boundClaims(client: Client): Promise<readonly SavedClaim[]> {
   const { items } = await client.json<ApiList>({ path: '/api/v1/persistentvolumeclaims' });
-  return items.flatMap(({ metadata, spec, status }: ApiObject) => {
+  const { isRestorePending } = await load();
+  return items.flatMap((claim: ApiObject) => {
+    const { metadata, spec, status } = claim;
     const { capacity } = (status ?? {}) as { readonly capacity?: { readonly storage?: string } };
     if (spec?.['volumeName'] === undefined || spec['volumeMode'] === 'Block') return [];
     const { namespace = '', name = '' } = metadata ?? {};
-    return [{ namespace, name, spec, storage: capacity?.storage ?? '0' }];
+    const isPending = isRestorePending(claim as object);
+    return [{ namespace, name, spec, storage: capacity?.storage ?? '0', isPending }];
   });
 }
 
@@ -59,12 +63,14 @@ export async function saveClaims(
   for (const claim of claims) {
     const what = `${claim.namespace}/${claim.name}`;
     try {
+      // Its empty volume must not replace the file that has its data.
+      if (claim.isPending) throw refused('it waits for its data: skein restore FILE --volumes');
       const isFrozen = await atOneMoment(invocation, claim, async (held, isFrozen) => {
-        await holdingClaim(invocation, held, (pod) =>
+        await withMountedClaim(invocation, held, (mount) =>
           fetchTo(
             invocation,
             fileOf(backup, claim),
-            { ...claim, pod },
+            { ...claim, mount },
             { label, lock, passphrase },
           ),
         );
@@ -91,14 +97,14 @@ type Seal = Parameters<Awaited<ReturnType<typeof load>>['sealVolume']>[0] & {
 async function fetchTo(
   { session, terminal }: Invocation,
   file: string,
-  { namespace, name, pod }: SavedClaim & { readonly pod: string },
+  { namespace, name, mount }: SavedClaim & { readonly mount: ClaimMount },
   { passphrase, ...seal }: Seal,
 ): Promise<void> {
   const { client } = await session();
   const { sealVolume, checkVolume } = await load();
   const signal = terminal.interrupted;
   const draft = `${file}.part`;
-  const body = bodyOf({ pod, volume: VOLUME });
+  const body = bodyOf(mount);
   try {
     const files = await client.stream({ method: 'POST', path: pathFor(namespace), body }, signal);
     const sealed = sealVolume(seal, { namespace, claim: name }, files);
@@ -115,7 +121,7 @@ export const hasData = (backup: string, claim: Pick<HeldClaim, 'namespace' | 'na
   existsSync(fileOf(backup, claim));
 
 /**
- * Writes the files of the backup into the claim's volume. Others that are there stay. Returns of when they are, since a
+ * Writes the files of the backup into the claim's volume, and lets its pods start. Other files stay. Returns of when they are, since a
  * later backup without volumes leaves them as they were.
  */
 export async function fillClaim(
@@ -125,30 +131,42 @@ export async function fillClaim(
   passphrase: string,
 ): Promise<string> {
   const { client } = await invocation.session();
-  const { openVolume } = await load();
+  const { openVolume, PENDING_RESTORE } = await load();
   // It may have another passphrase. That is better known before the claim is anywhere.
   const { label, state, close } = await openVolume(fileOf(backup, claim), passphrase);
-  const fill = async (pod: string): Promise<void> => {
+  const fill = async (mount: ClaimMount): Promise<void> => {
     let offset = 0;
     const put = async (bytes: Buffer, isLast: boolean): Promise<void> => {
       const piece = { offset, data: bytes.toString('base64'), isLast };
-      const body = bodyOf({ pod, volume: VOLUME, piece });
+      const body = bodyOf({ ...mount, piece });
       // The last one is answered when all is on the disk.
       const timeoutMs = 600_000;
       await client.json({ method: 'POST', path: pathFor(claim.namespace), body, timeoutMs });
       offset += bytes.length;
     };
-    let waiting = Buffer.alloc(0);
-    for await (const chunk of state) {
-      waiting = Buffer.concat([waiting, chunk]);
-      if (waiting.length < PIECE_BYTES) continue;
-      await put(waiting, false);
-      waiting = Buffer.alloc(0);
+    // Nothing is read from the file until the volume is mounted, so this function can be retried until then.
+    await put(Buffer.alloc(0), false);
+    try {
+      let waiting = Buffer.alloc(0);
+      for await (const chunk of state) {
+        waiting = Buffer.concat([waiting, chunk]);
+        if (waiting.length < PIECE_BYTES) continue;
+        await put(waiting, false);
+        waiting = Buffer.alloc(0);
+      }
+      await put(waiting, true);
+    } catch (error) {
+      throw isNotFound(error) ? refused(asFailure(error).message) : error;
     }
-    await put(waiting, true);
   };
   try {
-    await holdingClaim(invocation, { ...claim, isReadOnly: false }, fill);
+    await withMountedClaim(invocation, { ...claim, isReadOnly: false }, fill);
+    await client.json({
+      method: 'PATCH',
+      path: `/api/v1/namespaces/${claim.namespace}/persistentvolumeclaims/${claim.name}`,
+      contentType: 'application/merge-patch+json',
+      body: { metadata: { annotations: { [PENDING_RESTORE]: null } } },
+    });
     return label.createdAt;
   } finally {
     await close();

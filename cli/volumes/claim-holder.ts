@@ -1,129 +1,127 @@
-// Has a claim brought to a machine for a while, by a pod that does nothing else.
+// Finds or creates a pod that has a claim mounted, so that the peer of its node can read or write the files.
 
 import { randomBytes } from 'node:crypto';
+import { setTimeout as delay } from 'node:timers/promises';
 import type { Client } from '../client.ts';
 import type { Invocation } from '../command.ts';
-import { refused } from '../failure.ts';
-import { pathOf } from '../resources.ts';
+import { asFailure, isNotFound, refused } from '../failure.ts';
 import type { ApiList, ApiObject } from '../watch.ts';
-import { waitUntil } from '../watch.ts';
+import { holderPod, isPodActive, podProblem, volumeNameIn, ZERO_RESOURCES } from './holder-pod.ts';
+import type { HeldClaim } from './holder-pod.ts';
 
-export interface HeldClaim {
-  readonly namespace: string;
-  readonly name: string;
-  readonly isReadOnly: boolean;
-  /** It has no volume yet: that is made where the pod goes, so other pods must be able to go there, too. */
-  readonly isNew?: boolean;
+/** A pod, and the name that the claim's volume has in it. */
+export interface ClaimMount {
+  readonly pod: string;
+  readonly volume: string;
 }
 
-/** What the claim is called in the pod. */
-export const VOLUME = 'data';
-/** Volumes may have to be made, attached and checked first. */
-const START_MS = 180_000;
+/** Rejects with NotFound, and has no effect, while the volume is not mounted. */
+type MountAction<T> = (mount: ClaimMount) => Promise<T>;
 
-interface ClaimVolume {
-  readonly persistentVolumeClaim?: { readonly claimName: string };
-}
+/** Volumes may have to be provisioned, attached and checked first. */
+const MOUNT_TIMEOUT_MS = 180_000;
+export const POLL_INTERVAL_MS = 250;
+
+const podsPath = (namespace: string): string => `/api/v1/namespaces/${namespace}/pods`;
 
 /** The pods that name the claim. */
 export async function podsWith(
   client: Client,
   { namespace, name }: Pick<HeldClaim, 'namespace' | 'name'>,
 ): Promise<readonly ApiObject[]> {
-  const { items } = await client.json<ApiList>({ path: `/api/v1/namespaces/${namespace}/pods` });
-  return items.filter(({ spec }) =>
-    ((spec?.['volumes'] ?? []) as readonly ClaimVolume[]).some(
-      ({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName === name,
-    ),
-  );
+  const { items } = await client.json<ApiList>({ path: podsPath(namespace) });
+  return items.filter((pod) => volumeNameIn(pod, name) !== undefined);
 }
 
-/** Most volumes are at one machine at a time, so the claim is held where it is in use. */
-async function placeOf(client: Client, claim: HeldClaim): Promise<object> {
-  const statusOf = ({ status }: ApiObject): PodStatus => status ?? {};
-  const running = (await podsWith(client, claim)).filter(
-    (pod) => statusOf(pod).phase === 'Running',
-  );
-  // A machine that is lost may still have some.
-  const isReady = (pod: ApiObject): boolean =>
-    statusOf(pod).conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') ===
-    true;
-  const node = (running.find(isReady) ?? running[0])?.spec?.['nodeName'];
-  return node === undefined ? {} : { nodeSelector: { 'kubernetes.io/hostname': node } };
+/**
+ * Uses a pod of the application where there is one: then quotas, Pod Security and access modes do not matter. Otherwise
+ * a holder pod exists while `act` runs.
+ */
+export async function withMountedClaim<T>(
+  invocation: Invocation,
+  claim: HeldClaim,
+  act: MountAction<T>,
+): Promise<T> {
+  const { client } = await invocation.session();
+  const users = (await podsWith(client, claim)).filter(isPodActive);
+  const running = users.filter(({ status }) => status?.['phase'] === 'Running');
+  // A lost machine may still have pods that are listed as running.
+  const user = running.find((pod) => podProblem(pod) === undefined) ?? running[0];
+  if (!claim.isReadOnly && users[0] !== undefined) {
+    return untilMounted(invocation, claim, user ?? users[0], act);
+  }
+  try {
+    if (user !== undefined) return await act(mountIn(user, claim));
+  } catch (error) {
+    // After a restart, a peer of 0.2.0 does not know the mounts of running pods.
+    if (!isNotFound(error)) throw error;
+  }
+  const node = (user?.spec?.['nodeName'] as string | undefined) ?? (await nodeOf(client, claim));
+  const holder = await createHolder(client, claim, node);
+  try {
+    return await untilMounted(invocation, claim, holder, act);
+  } finally {
+    const path = `${podsPath(claim.namespace)}/${holder.metadata?.name}`;
+    await client.json({ method: 'DELETE', path }).catch((error: unknown) => {
+      if (!isNotFound(error)) throw error;
+    });
+  }
 }
 
-/** Plain processes need no image, and every peer runs them. */
-const podFor = (
-  pod: string,
-  { name: claimName, isReadOnly: readOnly, isNew = false }: HeldClaim,
-  place: object,
-): object => ({
-  apiVersion: 'v1',
-  kind: 'Pod',
-  metadata: { name: pod },
-  spec: {
-    ...place,
-    runtimeClassName: 'process',
-    restartPolicy: 'Never',
-    terminationGracePeriodSeconds: 1,
-    automountServiceAccountToken: false,
-    tolerations: isNew ? [] : [{ operator: 'Exists' }],
-    containers: [
-      {
-        name: 'main',
-        image: 'none',
-        command: ['sleep', '604800'],
-        // Without a mount: a container that has the files would become their owner.
-      },
-    ],
-    volumes: [{ name: VOLUME, persistentVolumeClaim: { claimName, readOnly } }],
-  },
+const mountIn = (pod: ApiObject, claim: HeldClaim): ClaimMount => ({
+  pod: pod.metadata?.name ?? '',
+  volume: volumeNameIn(pod, claim.name)!,
 });
 
-interface PodStatus {
-  readonly phase?: string;
-  readonly conditions?: readonly {
-    readonly type?: string;
-    readonly status: string;
-    readonly message?: string;
-  }[];
+/** The node with the directory of a local volume. */
+async function nodeOf(client: Client, { volumeName }: HeldClaim): Promise<string | undefined> {
+  if (volumeName === undefined) return undefined;
+  const { nodeOfLocalVolume } = await import('../../actors/index.ts');
+  return nodeOfLocalVolume(await client.json({ path: `/api/v1/persistentvolumes/${volumeName}` }));
 }
 
-/** Calls `act` with the name of the pod, which is gone afterwards. Says what the claim waits for if it does not come. */
-export async function holdingClaim<T>(
+async function createHolder(
+  client: Client,
+  claim: HeldClaim,
+  node: string | undefined,
+): Promise<ApiObject> {
+  const name = `skein-holds-${randomBytes(4).toString('hex')}`;
+  const { BUILT_IN_IMAGE: image } = await import('../../actors/index.ts');
+  const create = (resources: object): Promise<ApiObject> =>
+    client.json({
+      method: 'POST',
+      path: podsPath(claim.namespace),
+      body: holderPod(name, claim, node, { image, resources }),
+    });
+  // A LimitRange may refuse zero, and a ResourceQuota may refuse everything else.
+  return create({}).catch((error: unknown) => {
+    if (asFailure(error).status?.code !== 403) throw error;
+    return create(ZERO_RESOURCES);
+  });
+}
+
+/** The pod's containers need not start: volumes are mounted before that. */
+async function untilMounted<T>(
   { session, terminal }: Invocation,
   claim: HeldClaim,
-  act: (pod: string) => Promise<T>,
+  pod: ApiObject,
+  act: MountAction<T>,
 ): Promise<T> {
-  const { client, resources } = await session();
-  const resource = (await resources()).named('pods');
-  const { namespace } = claim;
-  const name = `skein-holds-${randomBytes(4).toString('hex')}`;
-  await client.json({
-    method: 'POST',
-    path: pathOf(resource, namespace),
-    body: podFor(name, claim, await placeOf(client, claim)),
-  });
-  let why = '';
-  const isRunning = (pod: ApiObject | undefined): boolean => {
-    const { phase, conditions = [] } = (pod?.status ?? {}) as PodStatus;
-    why = conditions.find(({ status, message }) => status === 'False' && message)?.message ?? why;
-    if (pod === undefined || phase === 'Failed') throw refused(`Pod ${name} has ended: ${why}.`);
-    return phase === 'Running';
-  };
-  const wait = {
-    resource,
-    namespace,
-    name,
-    timeoutMs: START_MS,
-    interrupted: terminal.interrupted,
-  };
-  try {
-    await waitUntil(client, wait, isRunning, `claim ${claim.name}`).catch((error: Error) => {
-      throw refused(why === '' ? error.message : `Claim ${claim.name} cannot be read: ${why}.`);
+  const { client } = await session();
+  const mount = mountIn(pod, claim);
+  for (const deadlineMs = Date.now() + MOUNT_TIMEOUT_MS; ;) {
+    try {
+      return await act(mount);
+    } catch (error) {
+      if (!isNotFound(error)) throw error;
+    }
+    const current = await client.json<ApiObject>({
+      path: `${podsPath(claim.namespace)}/${mount.pod}`,
     });
-    return await act(name);
-  } finally {
-    await client.json({ method: 'DELETE', path: pathOf(resource, namespace, name) });
+    if (!isPodActive(current) || Date.now() > deadlineMs) {
+      const why = podProblem(current) ?? 'the pod has ended';
+      throw refused(`Claim ${claim.name} is not mounted for pod ${mount.pod}: ${why}`);
+    }
+    await delay(POLL_INTERVAL_MS, undefined, { signal: terminal.interrupted });
   }
 }

@@ -8,7 +8,7 @@ import { pathOf } from '../resources.ts';
 import type { Resource } from '../resources.ts';
 import type { ApiObject } from '../watch.ts';
 import { waitUntil } from '../watch.ts';
-import type { HeldClaim } from './claim-holder.ts';
+import type { HeldClaim } from './holder-pod.ts';
 
 const SNAPSHOT_MS = 120_000;
 const GROUP = 'snapshot.storage.k8s.io';
@@ -17,11 +17,14 @@ export interface SavedClaim {
   readonly namespace: string;
   readonly name: string;
   readonly spec: {
+    readonly volumeName?: string;
     readonly storageClassName?: string;
     readonly accessModes?: readonly string[];
   };
   /** What its volume has. */
   readonly storage: string;
+  /** Its data is still in a backup. */
+  readonly isPending: boolean;
 }
 
 interface SnapshotStatus {
@@ -39,7 +42,7 @@ export async function atOneMoment<T>(
   const known = await resources();
   const snapshots = known.ofKind(`${GROUP}/v1`, 'VolumeSnapshot');
   const { namespace } = claim;
-  const live = { namespace, name: claim.name, isReadOnly: true };
+  const live = { namespace, name: claim.name, isReadOnly: true, volumeName: claim.spec.volumeName };
   if (snapshots === undefined) return act(live, false);
   const claims = known.named('persistentvolumeclaims');
   const name = `skein-backup-${randomBytes(4).toString('hex')}`;

@@ -277,8 +277,7 @@ spec:
     const pod = await api.fixture.json('GET', path);
     await api.fixture.json('PUT', `${path}/status`, { ...pod, status });
     const saving = api.skein(['backup', 'used', '--volumes', '--passphrase-file=passphrase']);
-    const { nodeSelector } = (await endHolder()).spec ?? {};
-    assert.deepEqual(nodeSelector, { 'kubernetes.io/hostname': 'one' });
+    assert.equal((await endHolder()).spec?.nodeName, 'one');
     assert.match((await saving).err, /Not saved, claim shop\/used/);
   });
 

@@ -3,7 +3,8 @@
 //   records   members ended, their names, seats, keys, room for pods, addresses and locks free
 //   Nodes     gone, and the Events that they told
 //   pods      those of a controller are deleted, and it makes others; the rest wait for a node again
-//   volumes   those on a disk of an old machine are gone, and their claims get new ones, which are empty
+//   volumes   those on a disk of an old machine are gone, and their claims get new ones, which are empty;
+//             a claim whose data is in the backup waits for it
 
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.d.ts';
 import { prefixEnd } from '../../../consensus/index.ts';
@@ -20,6 +21,7 @@ import { nodeRangeKey } from '../../objects/network/node-ranges.ts';
 import { deletionOf } from '../../objects/finalizers.ts';
 import { encodeObject, parseObject } from '../../objects/store/object-codec.ts';
 import { storePrefix } from '../../objects/store/object-keys.ts';
+import { withPendingRestore } from '../../objects/storage/pending-restore.ts';
 import { isReplicated } from '../../objects/storage/replicated-volumes.ts';
 import { COPIES_PREFIX } from '../../objects/storage/volume-copies.ts';
 import { isProvisionedHere, unbound } from '../../objects/volume-claims.ts';
@@ -49,7 +51,11 @@ const OF_MACHINES: readonly string[] = [
 ];
 
 /** Each list is one transaction; all of them are applied before anybody sees the state. */
-export function* lettingGo(view: StoreView, nowMs: number): Generator<readonly Operation[]> {
+export function* lettingGo(
+  view: StoreView,
+  nowMs: number,
+  hasData: (namespace: string, claim: string) => boolean,
+): Generator<readonly Operation[]> {
   yield OF_MACHINES.map((prefix) => ({ type: 'delete', key: prefix, end: prefixEnd(prefix) }));
   for (const kv of view.range(peersPrefix, peersEnd).kvs) yield endedMember(kv, nowMs);
   for (const kv of objectsOf(view, 'Pod')) yield withoutNode(kv, nowMs);
@@ -62,7 +68,9 @@ export function* lettingGo(view: StoreView, nowMs: number): Generator<readonly O
   for (const kv of objectsOf(view, 'PersistentVolumeClaim')) {
     const claim = parseObject(kv) as PersistentVolumeClaim;
     if (names.has(claim.spec?.volumeName)) {
-      yield [put('PersistentVolumeClaim', kv, unbound(claim))];
+      const { namespace = '', name = '' } = claim.metadata ?? {};
+      const marked = hasData(namespace, name) ? withPendingRestore(claim) : claim;
+      yield [put('PersistentVolumeClaim', kv, unbound(marked))];
     }
   }
 }

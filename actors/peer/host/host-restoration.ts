@@ -3,6 +3,7 @@
 //   backup, checked to its end --> log of the new zone --> credentials: from here on this is a member
 //                  any error or crash before: as if nothing had been done
 
+import { existsSync } from 'node:fs';
 import { boxTo } from '../../zone/admission/secret-keys.ts';
 import { nodeDisk, refoundLog } from '../../../consensus/index.ts';
 import type { Identity } from '../../../mesh/index.ts';
@@ -15,7 +16,7 @@ import type { Credentials } from '../../zone/admission/file-credentials.ts';
 import { founderCredentials, founderRecords } from '../../zone/admission/founding.ts';
 import type { Issuer } from '../../zone/admission/issuer.ts';
 import { apiAddressOf, FIRST_NETWORK } from '../../objects/network/zone-network.ts';
-import { openBackup, readLabel } from '../../zone/backup/backup-file.ts';
+import { openBackup, readLabel, volumeFile } from '../../zone/backup/backup-file.ts';
 import type { BackupLabel } from '../../zone/backup/backup-file.ts';
 import { secretKeysIn } from '../backup/backup-source.ts';
 import type { BackupManifest } from '../backup/backup-source.ts';
@@ -75,7 +76,9 @@ export async function restoreZone(
       random,
       changes: function* (view) {
         const nowMs = clock.wallMs();
-        yield* lettingGo(view, nowMs);
+        yield* lettingGo(view, nowMs, (namespace, claim) =>
+          existsSync(volumeFile(file, namespace, claim)),
+        );
         yield founderRecords(founder, authority, nowMs);
         yield secretKeysIn(manifest).map((key) =>
           boxTo(identity.peer, identity.sealing.publicKey, key),

@@ -93,7 +93,7 @@ export function volumeData({ objects, mesh, work, clock }: VolumeDataParts): Ext
         ? refuse('not-found', `the peer of node ${node} does not say where its API is`)
         : ok({ elsewhere: api });
     }
-    const path = work?.volumes.pathOf(pod.metadata?.uid ?? '', volume);
+    const path = await work?.volumes.findPath(pod.metadata?.uid ?? '', volume);
     if (path === undefined) {
       return refuse(
         'not-found',

@@ -193,3 +193,7 @@ const damaged = (path: string, offset: number, what: string, cause?: unknown): S
     { path, offset },
     cause,
   );
+
+/** The file with the data of a claim, in a folder beside the backup. */
+export const volumeFile = (backup: string, namespace: string, claim: string): string =>
+  `${backup}.volumes/${namespace}.${claim}`;

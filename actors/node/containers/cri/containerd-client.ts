@@ -18,7 +18,7 @@ const texts = (id: number) => ({ rule: 'repeated', ...text(id) });
 const labels = (id: number) => ({ keyType: 'string', ...text(id) }) as protobuf.IMapField;
 const number = (id: number) => ({ type: 'int64', id });
 
-/** The parts of containerd.services.content.v1, images.v1 and snapshots.v1 that are used here. */
+/** The parts of containerd.services.content.v1, images.v1, leases.v1 and snapshots.v1 that are used here. */
 const root = protobuf.Root.fromJSON({
   nested: {
     Empty: { fields: {} },
@@ -29,6 +29,19 @@ const root = protobuf.Root.fromJSON({
     InfoAnswer: { fields: { info: { type: 'Info', id: 1 } } },
     Read: { fields: { digest: text(1), offset: number(2), size: number(3) } },
     Piece: { fields: { offset: number(1), data: { type: 'bytes', id: 2 } } },
+    Write: {
+      fields: {
+        action: { type: 'int32', id: 1 },
+        ref: text(2),
+        total: number(3),
+        expected: text(4),
+        offset: number(5),
+        data: { type: 'bytes', id: 6 },
+        labels: labels(7),
+      },
+    },
+    Lease: { fields: { id: text(1), labels: labels(3) } },
+    LeaseAnswer: { fields: { lease: { type: 'Lease', id: 1 } } },
     Descriptor: { fields: { mediaType: text(1), digest: text(2), size: number(3) } },
     Image: {
       fields: {
@@ -55,6 +68,8 @@ const CALLS = {
   createImage: ['images.v1.Images/Create', 'ImageAnswer', 'ImageAnswer'],
   updateImage: ['images.v1.Images/Update', 'Change', 'ImageAnswer'],
   deleteImage: ['images.v1.Images/Delete', 'ByName', 'Empty'],
+  createLease: ['leases.v1.Leases/Create', 'Lease', 'LeaseAnswer'],
+  deleteLease: ['leases.v1.Leases/Delete', 'ByName', 'Empty'],
   view: ['snapshots.v1.Snapshots/View', 'Snapshot', 'Mounts'],
   mounts: ['snapshots.v1.Snapshots/Mounts', 'Snapshot', 'Mounts'],
   removeSnapshot: ['snapshots.v1.Snapshots/Remove', 'Snapshot', 'Empty'],
@@ -66,10 +81,21 @@ export interface NamedImage {
   readonly target: { readonly mediaType: string; readonly digest: string; readonly size: number };
 }
 
+interface ContentBlob {
+  readonly digest: string;
+  readonly data: Uint8Array;
+  readonly labels: Readonly<Record<string, string>>;
+}
+
+const WRITE_ACTION = { write: 1, commit: 2 } as const;
+const WRITE_CHUNK_BYTES = 1 << 20;
+
 export interface ContainerdClient {
   /** Errors: not-found, already-exists, unsupported (this is no containerd), unavailable. */
   readonly call: (name: keyof typeof CALLS, request: object) => Promise<Result<unknown>>;
   readonly read: (digest: string, offset: number) => AsyncIterable<Uint8Array>;
+  /** Stores a blob under a lease. Errors: those of `call`. */
+  readonly write: (blob: ContentBlob, lease: string) => Promise<Result<void>>;
   readonly close: () => void;
 }
 
@@ -121,6 +147,28 @@ export function createContainerdClient(socket: string): ContainerdClient {
         stream.cancel();
       }
     },
+    write: ({ digest: expected, data, labels: blobLabels }, lease) =>
+      new Promise((resolve) => {
+        const metadata = inNamespace();
+        metadata.set('containerd-lease', lease);
+        const stream = client.makeBidiStreamRequest(
+          '/containerd.services.content.v1.Content/Write',
+          (value: object) => encode('Write', value),
+          (bytes) => bytes,
+          metadata,
+          { deadline: Date.now() + ANSWER_LIMIT_MS },
+        );
+        stream.on('error', (error: ServiceError) => resolve(failed(refusal(error))));
+        stream.once('status', ({ code }) => code === status.OK && resolve(ok(undefined)));
+        stream.resume();
+        const total = data.length;
+        const request = { ref: `${lease}-${expected}`, total, expected };
+        for (let offset = 0; offset < total; offset += WRITE_CHUNK_BYTES) {
+          const chunk = data.subarray(offset, offset + WRITE_CHUNK_BYTES);
+          stream.write({ ...request, action: WRITE_ACTION.write, offset, data: chunk });
+        }
+        stream.end({ ...request, action: WRITE_ACTION.commit, offset: total, labels: blobLabels });
+      }),
     close: () => client.close(),
   };
 }

@@ -15,20 +15,38 @@ const ARRIVALS = ['layer', 'config', 'manifest', 'index'];
 const HEARD_LIMIT_MS = 5_000;
 const LOOK_AGAIN_MS = 10;
 
+/** Creates an image, or points its name to another manifest. */
+export async function nameImage(
+  containerd: ContainerdClient,
+  name: string,
+  target: NamedImage['target'],
+): Promise<Result<unknown>> {
+  const image = { name, labels: LABELS, target };
+  const made = await containerd.call('createImage', { image });
+  if (made.ok || made.error.code !== 'already-exists') return made;
+  return containerd.call('updateImage', { image, updateMask: { paths: ['target'] } });
+}
+
+/** Waits until the CRI plugin finds an image by this name whose repository digests satisfy `isWanted`. */
+export async function untilKnownToCri(
+  cri: Pick<CriClient, 'call'>,
+  name: string,
+  isWanted: (digests: readonly string[]) => boolean,
+): Promise<Result<void>> {
+  for (const untilMs = performance.now() + HEARD_LIMIT_MS; performance.now() < untilMs;) {
+    const found = await cri.call('ImageStatus', { image: { image: name } });
+    const digests = found.ok ? found.value.image?.repoDigests : undefined;
+    if (digests !== undefined && isWanted(digests)) return ok(undefined);
+    await delay(LOOK_AGAIN_MS);
+  }
+  const why = `the container engine does not find ${name}, although it has the image`;
+  return failed(new SkeinError('unavailable', why));
+}
+
 export function createContainerdContent(
   containerd: ContainerdClient,
   cri: Pick<CriClient, 'call'>,
 ): EngineContent {
-  const name = async (wanted: NamedImage): Promise<Result<unknown>> => {
-    const made = await containerd.call('createImage', { image: wanted });
-    if (made.ok || made.error.code !== 'already-exists') return made;
-    return containerd.call('updateImage', { image: wanted, updateMask: { paths: ['target'] } });
-  };
-  const isHeard = async (wanted: string, digest: string): Promise<boolean> => {
-    const found = await cri.call('ImageStatus', { image: { image: wanted } });
-    return found.ok && found.value.image?.repoDigests.some((one) => one.endsWith(digest)) === true;
-  };
-
   return {
     open: async (digest, offset) => {
       const told = await containerd.call('info', { digest });
@@ -45,16 +63,14 @@ export function createContainerdContent(
       if (!found.ok) return found;
       const { target } = (found.value as { readonly image: NamedImage }).image;
       for (const one of names) {
-        const named = await name({ name: one, labels: LABELS, target });
+        const named = await nameImage(containerd, one, target);
         if (!named.ok) return named;
       }
-      const untilMs = performance.now() + HEARD_LIMIT_MS;
       for (const one of names) {
-        while (!(await isHeard(one, target.digest))) {
-          const why = `the container engine does not find ${one}, although it has the image`;
-          if (performance.now() > untilMs) return failed(new SkeinError('unavailable', why));
-          await delay(LOOK_AGAIN_MS);
-        }
+        const known = await untilKnownToCri(cri, one, (digests) =>
+          digests.some((digest) => digest.endsWith(target.digest)),
+        );
+        if (!known.ok) return known;
       }
       return containerd.call('deleteImage', { name: from, sync: false }).then(asDone);
     },

@@ -10,6 +10,7 @@ import type { ContainerDriver, ContainerStatus } from '../driver/container-drive
 import { letGoTo, logNameText } from '../../../objects/logs/log-inbox.ts';
 import type { LogInbox, LogName } from '../../../objects/logs/log-inbox.ts';
 import type { LetGo } from '../../../objects/logs/rotated-files.ts';
+import { createBuiltInImporter } from './built-in-image.ts';
 import { createContainerdClient } from './containerd-client.ts';
 import { createContainerdContent } from './containerd-content.ts';
 import { createCriClient } from './cri-client.ts';
@@ -72,7 +73,8 @@ export function createCriContainerDriver(options: CriDriverOptions): ContainerDr
     directory: join(directory, 'views'),
   });
   const part = { client, table, fences, owner, logs, letGo, groups, views, machine };
-  const sandboxes = createPodSandboxes(part);
+  const importBuiltIn = createBuiltInImporter(containerd, client);
+  const sandboxes = createPodSandboxes(part, importBuiltIn, log);
   const containers = createPodContainers(part);
   const streams = createEngineStreams(client);
   const statuses = (): readonly ContainerStatus[] => table.containers().map(({ status }) => status);
@@ -82,7 +84,7 @@ export function createCriContainerDriver(options: CriDriverOptions): ContainerDr
   return {
     name: 'cri',
     capabilities: { addresses: 'own', tty: true, mounts: 'mounted' },
-    images: createCriImages(client, createContainerdContent(containerd, client)),
+    images: createCriImages(client, createContainerdContent(containerd, client), importBuiltIn),
     open: async () => {
       const seen = await table.refresh();
       if (!seen.ok) return seen;

@@ -2,12 +2,14 @@
 
 import { createSingleFlight, failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
+import { BUILT_IN_IMAGE } from '../../../objects/images/built-in-image.ts';
 import type { EngineContent } from '../../../objects/images/engine-content.ts';
 import type {
   HeldImage,
   ImageStore,
   RegistryCredentials,
 } from '../../../objects/images/image-store.ts';
+import type { ImportBuiltInImage } from './built-in-image.ts';
 import type { CriClient } from './cri-client.ts';
 import type { Image } from './messages.generated.ts';
 
@@ -18,7 +20,11 @@ import type { Image } from './messages.generated.ts';
 const PULL_LIMIT_MS = Infinity;
 const REMOVE_LIMIT_MS = 60_000;
 
-export function createCriImages(client: CriClient, content: EngineContent): ImageStore {
+export function createCriImages(
+  client: CriClient,
+  content: EngineContent,
+  importBuiltIn: ImportBuiltInImage,
+): ImageStore {
   const pulling = createSingleFlight<Result<HeldImage>>();
   const find = async (image: string): Promise<Result<HeldImage | undefined>> => {
     const answer = await client.call('ImageStatus', { image: { image } });
@@ -53,7 +59,12 @@ export function createCriImages(client: CriClient, content: EngineContent): Imag
   };
 
   return {
-    find,
+    find: async (image) => {
+      const found = await find(image);
+      if (image !== BUILT_IN_IMAGE || !found.ok || found.value !== undefined) return found;
+      const imported = await importBuiltIn(image);
+      return imported.ok ? find(image) : imported;
+    },
     // Pulls with different credentials are not shared, so that nobody gets an image that only another may pull.
     pull: (image, credentials) =>
       pulling(JSON.stringify([image, credentials]), () => pull(image, credentials)),

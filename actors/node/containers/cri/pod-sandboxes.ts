@@ -5,10 +5,11 @@
 
 import { mkdirSync, rmSync } from 'node:fs';
 import { createSingleFlight, failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import type { Logger, Result } from '../../../../runtime/index.ts';
 import { letGoAll } from '../../../objects/logs/log-inbox.ts';
 import type { PodSandbox } from '../driver/container-driver.ts';
 import type { PodConfig } from '../driver/pod-config.ts';
+import type { ImportBuiltInImage } from './built-in-image.ts';
 import type { EnginePart } from './engine-part.ts';
 import { killContained } from './fence/pod-processes.ts';
 import { idsOf } from './pod-containers.ts';
@@ -20,6 +21,8 @@ import { freeUserIds } from './user-ranges.ts';
 /** Network plugins may be slow, and the sandbox image must be pulled once. */
 const RUN_LIMIT_MS = 120_000;
 const STOP_LIMIT_MS = 60_000;
+/** How containerd says that it could not pull its sandbox image. */
+const NO_SANDBOX_IMAGE = /failed to get sandbox image "([^"]+)"/;
 
 export interface PodSandboxes {
   readonly run: (config: PodConfig) => Promise<Result<PodSandbox>>;
@@ -27,7 +30,11 @@ export interface PodSandboxes {
   readonly remove: (uid: string) => Promise<Result<void>>;
 }
 
-export function createPodSandboxes(part: EnginePart): PodSandboxes {
+export function createPodSandboxes(
+  part: EnginePart,
+  importBuiltIn: ImportBuiltInImage,
+  log: Logger,
+): PodSandboxes {
   const { client, table, fences, owner, logs, letGo, groups, views } = part;
   const running = createSingleFlight<Result<PodSandbox>>();
   const ending = createSingleFlight<Result<void>>();
@@ -41,6 +48,15 @@ export function createPodSandboxes(part: EnginePart): PodSandboxes {
     const next = { ...config, userIds: freeUserIds(owner, [...held, ...promised.values()]) };
     promised.set(config.uid, next);
     return next;
+  };
+
+  /** If the engine cannot pull its sandbox image, the built-in image takes that name, so that pods start anyway. */
+  const replacesSandboxImage = async ({ message: why }: SkeinError): Promise<boolean> => {
+    const [, image] = NO_SANDBOX_IMAGE.exec(why) ?? [];
+    if (image === undefined || image.includes('@')) return false;
+    if (!(await importBuiltIn(image)).ok) return false;
+    log.warn('the sandbox image cannot be pulled; using the built-in image', { image, why });
+    return true;
   };
 
   const make = async (asked: PodConfig): Promise<Result<PodSandbox>> => {
@@ -59,7 +75,10 @@ export function createPodSandboxes(part: EnginePart): PodSandboxes {
       config: sandboxConfig(config, { owner, logs, attempt, cgroupParent: group.value }),
       runtimeHandler: handlerName(runtimeHandler),
     };
-    const made = await client.call('RunPodSandbox', request, RUN_LIMIT_MS);
+    const runSandbox = () => client.call('RunPodSandbox', request, RUN_LIMIT_MS);
+    const first = await runSandbox();
+    const made =
+      !first.ok && (await replacesSandboxImage(first.error)) ? await runSandbox() : first;
     if (made.ok) {
       const { podSandboxId } = made.value;
       await groups.weigh(config.cgroupParent, config.cpuShares);

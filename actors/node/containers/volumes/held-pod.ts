@@ -1,10 +1,14 @@
 // The volumes of one pod: set up one by one, and their files updated while it runs.
 
 import type { Volume } from 'kubernetes-types/core/v1.d.ts';
-import { ok } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Logger, Result, Timer } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
-import { claimNameOf } from '../../../objects/volume-claims.ts';
+import {
+  isRestorePending,
+  pendingRestoreRemedy,
+} from '../../../objects/storage/pending-restore.ts';
+import { claimNameOf, claimNamesOf } from '../../../objects/volume-claims.ts';
 import type { BroughtPlan, BroughtVolumes } from './brought-volumes.ts';
 import type { ClaimPlan } from './claim-plan.ts';
 import { claimAccess } from './container-mounts.ts';
@@ -52,6 +56,35 @@ export async function setUpVolume(
   if (!ready.ok) return notSetUp(volume, ready.error);
   one.volumes.set(volume.name, ready.value);
   return ok(undefined);
+}
+
+/** Keeps a pod from starting on an empty volume whose data is still in a backup. */
+export function refusePendingRestore(
+  pod: Stored<'Pod'>,
+  objects: VolumeSources['objects'],
+): Result<void> {
+  const namespace = pod.metadata?.namespace ?? '';
+  const claim = claimNamesOf(pod).find((name) =>
+    isRestorePending(objects.get('PersistentVolumeClaim', namespace, name)),
+  );
+  if (claim === undefined) return ok(undefined);
+  const remedy = pendingRestoreRemedy(namespace, claim);
+  return failed(new SkeinError('unavailable', `claim "${claim}" waits for its data: ${remedy}`));
+}
+
+/** Finds a claim that an earlier run of this peer mounted for a running pod. Changes no owner and no mode. */
+export async function findMounted(
+  work: VolumeWork,
+  pod: Stored<'Pod'>,
+  name: string,
+): Promise<Pick<ReadyVolume, 'path' | 'isDevice'> | undefined> {
+  const volume = pod.spec?.volumes?.find((one) => one.name === name);
+  if (volume === undefined || pod.status?.phase !== 'Running') return undefined;
+  const plan = planVolume(pod, volume, work);
+  if (!plan.ok) return undefined;
+  if (plan.value.type !== 'brought') return plan.value.type === 'claim' ? plan.value : undefined;
+  const opened = await work.brought!.open(plan.value);
+  return opened.ok ? opened.value : undefined;
 }
 
 async function make(

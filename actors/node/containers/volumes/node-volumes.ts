@@ -16,7 +16,7 @@ import { fileReferences, refersTo } from '../pod/pod-references.ts';
 import type { PodVolumes, VolumeUsage } from './pod-volumes.ts';
 import type { BroughtVolumes } from './brought-volumes.ts';
 import { containerMounts } from './container-mounts.ts';
-import { refreshFiles, setUpVolume } from './held-pod.ts';
+import { findMounted, refreshFiles, refusePendingRestore, setUpVolume } from './held-pod.ts';
 import type { HeldPod, VolumeWork } from './held-pod.ts';
 import { createPodCertificates } from './pod-certificates.ts';
 import type { Signers } from './pod-certificates.ts';
@@ -49,8 +49,8 @@ export interface NodeVolumes extends PodVolumes {
   }[];
   /** Whether a pod on this node may use the claim, or has used it and has not surely ended. */
   readonly isClaimUsed: (namespace: string, name: string) => Promise<boolean>;
-  /** Where a pod's volume has its files on this machine; undefined for a device, and while it is not set up. */
-  readonly pathOf: (podUid: string, volume: string) => string | undefined;
+  /** Where a pod's volume has its files on this machine; undefined for a device, and while it is not mounted. */
+  readonly findPath: (podUid: string, volume: string) => Promise<string | undefined>;
   /** Stops following the store; pods keep their present files. */
   readonly close: () => Promise<void>;
 }
@@ -179,7 +179,7 @@ export function createNodeVolumes(options: NodeVolumesOptions): NodeVolumes {
           if (!done.ok) return done;
         }
         renewLater(one, true);
-        return ok(undefined);
+        return refusePendingRestore(pod, objects);
       });
     },
     mountsOf: (pod, container, sandbox) => {
@@ -228,8 +228,9 @@ export function createNodeVolumes(options: NodeVolumesOptions): NodeVolumes {
           return ready.isDevice === true ? [] : [{ namespace, claim, path: ready.path }];
         }),
       ),
-    pathOf: (podUid, name) => {
-      const volume = held.get(podUid)?.volumes.get(name);
+    findPath: async (podUid, name) => {
+      const one = held.get(podUid);
+      const volume = one && (one.volumes.get(name) ?? (await findMounted(work, one.pod, name)));
       return volume?.isDevice === true ? undefined : volume?.path;
     },
     close: async () => {

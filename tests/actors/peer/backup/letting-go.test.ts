@@ -1,6 +1,7 @@
 // A restored zone has its objects, and nothing of the machines that are gone.
 
 import assert from 'node:assert/strict';
+import { isRestorePending } from '../../../../actors/objects/storage/pending-restore.ts';
 import { lettingGo } from '../../../../actors/peer/backup/letting-go.ts';
 import { parseStoreKey, storeKey } from '../../../../actors/objects/store/object-keys.ts';
 import type { KindName, KubernetesObject } from '../../../../actors/kinds/kinds.ts';
@@ -88,7 +89,8 @@ describe('letting go of lost machines', () => {
       const { name = '', namespace = '' } = (object as KubernetesObject).metadata ?? {};
       put(storeKey({ kind, namespace, name }), object);
     }
-    for (const success of lettingGo(store.view, NOW_MS)) store.apply({ compare: [], success });
+    for (const success of lettingGo(store.view, NOW_MS, () => true))
+      store.apply({ compare: [], success });
   });
 
   it('ends the old members, and frees what they held', () => {
@@ -128,7 +130,7 @@ describe('letting go of lost machines', () => {
     assert.notEqual(get('ConfigMap', 'kept'), undefined);
   });
 
-  it('gives claims on lost disks new volumes, and keeps other volumes', () => {
+  it('gives claims on lost disks new volumes that wait for their data, and keeps other volumes', () => {
     assert.equal(get('PersistentVolume', 'here'), undefined);
     assert.notEqual(get('PersistentVolume', 'elsewhere'), undefined);
     const claim = get('PersistentVolumeClaim', 'here') as Record<string, unknown>;
@@ -136,8 +138,10 @@ describe('letting go of lost machines', () => {
     assert.deepEqual(claim['status'], { phase: 'Pending' });
     assert.deepEqual((claim['metadata'] as KubernetesObject['metadata'])?.annotations, {
       mine: 'yes',
+      'skein.dev/pending-restore': 'true',
     });
     const other = get('PersistentVolumeClaim', 'elsewhere') as { spec: object };
+    assert.ok(!isRestorePending(other as object));
     assert.deepEqual(other.spec, { volumeName: 'elsewhere', accessModes: ['ReadWriteOnce'] });
   });
 });

@@ -85,12 +85,13 @@ describe('certificates in volumes', () => {
       },
     });
   /** Why the pod waits; '' if it does not. Work that was begun before is over then. */
+  let mounted: string | undefined;
   const prepare = async (): Promise<string> => {
     const prepared = await volumes.prepare(objects.view.get('Pod', 'default', 'web')!);
+    mounted = await volumes.findPath('uid-web', 'tls');
     return prepared.ok ? '' : prepared.error.message;
   };
-  const read = (name: string): string =>
-    readFileSync(join(volumes.pathOf('uid-web', 'tls')!, name), 'utf8');
+  const read = (name: string): string => readFileSync(join(mounted!, name), 'utf8');
   const requests = (): readonly Request[] => objects.view.list('PodCertificateRequest');
   const stub = (): string | undefined => requests()[0]?.spec?.stubPKCS10Request;
   const reply = async (status: NonNullable<Request['status']>): Promise<void> => {

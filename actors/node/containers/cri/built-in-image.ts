@@ -1,0 +1,98 @@
+// Builds the built-in image from this machine's own `sh` and `sleep`, and imports it into containerd.
+
+import { execFile } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { promisify } from 'node:util';
+import { asSkeinError, createSingleFlight, failed, SkeinError } from '../../../../runtime/index.ts';
+import type { Result } from '../../../../runtime/index.ts';
+import { fullImageName } from '../../../kinds/values/image-reference.ts';
+import type { ContainerdClient } from './containerd-client.ts';
+import { nameImage, untilKnownToCri } from './containerd-content.ts';
+import type { CriClient } from './cri-client.ts';
+
+const PROGRAMS = ['/bin/sh', '/bin/sleep'];
+/** Does what `pause` does: waits, reaps orphans, and ends on a signal. */
+const PAUSE = 'trap "exit 0" INT TERM; while :; do sleep 86400 & wait; done';
+const RUN_OPTIONS = { timeout: 10_000, maxBuffer: 64 << 20, encoding: 'buffer' } as const;
+/** Protects the blobs from containerd's garbage collector until an image refers to them. */
+const LEASE_MS = 600_000;
+const MEDIA_TYPE = 'application/vnd.oci.image';
+
+/** Gives the image this name. Errors: unsupported (the engine is not containerd), unavailable. */
+export type ImportBuiltInImage = (name: string) => Promise<Result<void>>;
+
+const run = promisify(execFile);
+
+/** The programs with their shared libraries, as a tar archive. */
+async function packLayer(): Promise<Buffer> {
+  // `ldd` fails for a static program, which needs no library.
+  const listings = await Promise.all(
+    PROGRAMS.map((path) => run('ldd', [path], RUN_OPTIONS).then(({ stdout }) => stdout, String)),
+  );
+  const libraries = listings.join('\n').match(/\/\S+(?= \(0x)/g) ?? [];
+  const paths = [...new Set([...PROGRAMS, ...libraries])].map((path) => path.slice(1));
+  return (await run('tar', ['-chf', '-', '-C', '/', ...paths], RUN_OPTIONS)).stdout;
+}
+
+const descriptorOf = (type: string, data: Buffer) => ({
+  mediaType: `${MEDIA_TYPE}.${type}`,
+  digest: `sha256:${createHash('sha256').update(data).digest('hex')}`,
+  size: data.length,
+});
+
+const json = (value: object): Buffer => Buffer.from(JSON.stringify(value));
+
+/** An OCI image with one layer. The manifest is the last blob. */
+function blobsOf(layerData: Buffer) {
+  const layer = descriptorOf('layer.v1.tar', layerData);
+  const configData = json({
+    os: 'linux',
+    architecture: process.arch === 'x64' ? 'amd64' : process.arch,
+    config: { User: '65535:65535', Env: ['PATH=/bin'], Entrypoint: ['/bin/sh', '-c', PAUSE] },
+    rootfs: { type: 'layers', diff_ids: [layer.digest] },
+  });
+  const config = descriptorOf('config.v1+json', configData);
+  const mediaType = `${MEDIA_TYPE}.manifest.v1+json`;
+  const manifestData = json({ schemaVersion: 2, mediaType, config, layers: [layer] });
+  const references = {
+    'containerd.io/gc.ref.content.config': config.digest,
+    'containerd.io/gc.ref.content.l.0': layer.digest,
+  };
+  return [
+    { ...layer, data: layerData, labels: {} },
+    { ...config, data: configData, labels: {} },
+    { ...descriptorOf('manifest.v1+json', manifestData), data: manifestData, labels: references },
+  ];
+}
+
+/** Writes to the content store directly: a pull from loopback fails where all registries are sent to a mirror. */
+export function createBuiltInImporter(
+  containerd: ContainerdClient,
+  cri: Pick<CriClient, 'call'>,
+): ImportBuiltInImage {
+  const importing = createSingleFlight<Result<void>>();
+  const importAs = async (name: string): Promise<Result<void>> => {
+    const blobs = blobsOf(await packLayer());
+    const expiry = { 'containerd.io/gc.expire': new Date(Date.now() + LEASE_MS).toISOString() };
+    const leased = await containerd.call('createLease', { labels: expiry });
+    if (!leased.ok) return leased;
+    const { id } = (leased.value as { readonly lease: { readonly id: string } }).lease;
+    for (const blob of blobs) {
+      const written = await containerd.write(blob, id);
+      if (!written.ok && written.error.code !== 'already-exists') return written;
+    }
+    const named = await nameImage(containerd, name, blobs.at(-1)!);
+    await containerd.call('deleteLease', { name: id });
+    return named.ok ? untilKnownToCri(cri, name, () => true) : named;
+  };
+  return (name) =>
+    importing(name, async () => {
+      const done = await importAs(fullImageName(name)).catch((error: unknown) =>
+        failed(asSkeinError(error)),
+      );
+      if (done.ok) return done;
+      const { code, message } = done.error;
+      const why = code === 'unsupported' ? 'only containerd can import it' : message;
+      return failed(new SkeinError(code, `cannot import Skein's built-in image: ${why}`));
+    });
+}
