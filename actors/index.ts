@@ -11,6 +11,18 @@ export {
 } from './peer/backup/backup-on-disk.ts';
 export { hostPeer } from './peer/host/host.ts';
 export { inspectMachine } from './peer/host/host-inspection.ts';
+export { findEngine } from './peer/host/host-drivers.ts';
+export { PRIVATE_ENGINE_SOCKET } from './node/containers/cri/usual-sockets.ts';
+export { readStoredPeer } from './peer/host/stored-peer.ts';
+export type { StoredPeer } from './peer/host/stored-peer.ts';
+export { dataEntries } from './peer/host/host-data.ts';
+export {
+  peersOnMachine,
+  removeDirectory,
+  removeEngineImages,
+  removePeerWork,
+  removeVolumes,
+} from './peer/host/host-removal.ts';
 export type { Finding } from './node/doctor/finding.ts';
 export { makeAdministrator } from './zone/admission/recovered-member.ts';
 export { summarizeState } from './peer/state-summary.ts';

@@ -1,6 +1,6 @@
 // Starts a peer in this process. Loaded only by the commands that need it.
 
-import type { Finding, HostedPeer, HostOptions } from '../actors/index.ts';
+import type { HostedPeer, HostOptions } from '../actors/index.ts';
 import type { Logger } from '../runtime/index.ts';
 
 /** From now on, uncaught errors are logged and do not end the process, unless an invariant of the peer is broken. */
@@ -17,8 +17,9 @@ export async function hostPeer(options: HostOptions): Promise<HostedPeer> {
   return actors.hostPeer(options);
 }
 
-/** What the doctor says of this machine before it has a peer. Rejects when a port is taken. */
-export async function inspectMachine(options: HostOptions): Promise<readonly Finding[]> {
+/** Whether the peer of this data directory has left its cluster or was removed from it. */
+export async function isMembershipOver(dataDirectory: string): Promise<boolean> {
   const actors = await import('../actors/index.ts');
-  return actors.inspectMachine(options);
+  const stored = await actors.readStoredPeer(dataDirectory).catch(() => undefined);
+  return stored?.state === 'left' || stored?.state === 'ended';
 }

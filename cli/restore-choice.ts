@@ -2,11 +2,11 @@
 
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { createInterface } from 'node:readline/promises';
 import type { HostOptions } from '../actors/index.ts';
 import type { Invocation } from './command.ts';
 import type { FlagDefinitions } from './flags.ts';
-import { refused, wrongUsage } from './failure.ts';
+import { confirm } from './confirmation.ts';
+import { wrongUsage } from './failure.ts';
 import { neededPassphrase, passphraseFlag } from './passphrase.ts';
 import { hasData } from './volumes/claim-data.ts';
 
@@ -88,12 +88,5 @@ async function agree({ terminal }: Invocation): Promise<void> {
   if (!terminal.isInteractive) {
     throw wrongUsage('Nobody is here to say that the old machines are gone: add --yes.', 'up');
   }
-  const { input, errStream: output, interrupted: signal } = terminal;
-  const lines = createInterface({ input, output });
-  try {
-    const answer = await lines.question(QUESTION, { signal });
-    if (answer.trim() !== 'yes') throw refused('Nothing was changed.');
-  } finally {
-    lines.close();
-  }
+  await confirm(terminal, QUESTION);
 }

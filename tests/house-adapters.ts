@@ -121,5 +121,7 @@ export const adapters: readonly string[] = [
   'actors/peer/host/host-machine.ts',
   'actors/peer/host/host-metrics.ts',
   'actors/peer/host/host-proxy.ts',
+  'actors/peer/host/host-removal.ts',
   'actors/peer/host/host-volumes.ts',
+  'actors/peer/host/stored-peer.ts',
 ];

@@ -11,10 +11,11 @@ import { createStreamLogger, createSystemClock, SkeinError } from '../../runtime
 import type { LogLevel } from '../../runtime/index.ts';
 import type { Command, Invocation } from '../command.ts';
 import type { FlagDefinitions } from '../flags.ts';
-import { EXIT, refused, wrongUsage } from '../failure.ts';
+import { asFailure, EXIT, refused, wrongUsage } from '../failure.ts';
 import { hostFlags, hostOptions } from '../host-flags.ts';
-import { hostPeer, outliveStrayErrors } from '../peer-host.ts';
+import { hostPeer, isMembershipOver, outliveStrayErrors } from '../peer-host.ts';
 import { restoreFlags, withRestoration } from '../restore-choice.ts';
+import { MEMBERSHIP_OVER_EXIT, SERVICE_VARIABLE } from '../service/unit.ts';
 
 /** If a peer is stopped before it is ready, it has this long to finish its start and stop cleanly. */
 const START_GRACE_MS = 8_000;
@@ -57,14 +58,25 @@ async function host(invocation: Invocation, address: string | undefined): Promis
     level: levelOf(invocation),
   });
   const given = await hostOptions(invocation.args, address, terminal, log);
-  const options = await withRestoration(invocation, given);
+  const isService = terminal.environment[SERVICE_VARIABLE] === '1';
+  const options = { ...(await withRestoration(invocation, given)), isService };
   await outliveStrayErrors(log);
+  if (!isService) return hostUntilEnd(invocation, options);
+  const code = await hostUntilEnd(invocation, options).catch((error: unknown) => {
+    const { message, exitCode } = asFailure(error);
+    terminal.err(`skein: ${message}\n`);
+    return exitCode;
+  });
+  return (await isMembershipOver(options.dataDirectory)) ? MEMBERSHIP_OVER_EXIT : code;
+}
+
+async function hostUntilEnd(invocation: Invocation, options: HostOptions): Promise<number> {
   for (let restarts = 0; ; restarts++) {
     try {
       return await hostOnce(invocation, options);
     } catch (error) {
       if (!isFenced(error) || restarts >= RESTARTS_LIMIT) throw error;
-      log.warn('this peer starts again', { why: error.message });
+      options.log.warn('this peer starts again', { why: error.message });
     }
   }
 }

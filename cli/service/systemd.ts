@@ -1,16 +1,30 @@
 // The service manager of this machine: systemd, through its own programs.
 
 import { execFile, spawn } from 'node:child_process';
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { refused } from '../failure.ts';
+import type { Terminal } from '../terminal.ts';
 
+export const unitFile = (unit: string): string => `/etc/systemd/system/${unit}`;
 export const UNIT = 'skein.service';
-export const UNIT_FILE = `/etc/systemd/system/${UNIT}`;
+export const UNIT_FILE = unitFile(UNIT);
 
 /** As systemd itself says that it runs. */
 export const hasSystemd = (): boolean => existsSync('/run/systemd/system');
+
+/** Throws when this machine or this user cannot have services. */
+export function assertServices(verb: string, { isRoot }: Terminal): void {
+  if (!hasSystemd()) {
+    throw refused(
+      `There is no systemd here to ${verb} a service with. Have whatever starts programs on this machine run ` +
+        '`skein up` with the same flags, start it again whenever it ends, and stop it with SIGTERM to that process alone: ' +
+        'the processes beside it keep its pods.',
+    );
+  }
+  if (!isRoot) throw refused(`Only root can ${verb} a service: \`sudo skein ${verb} …\`.`);
+}
 
 /** Runs `systemctl`. Throws what it said when it refuses. */
 export async function systemctl(...words: readonly string[]): Promise<string> {
@@ -23,35 +37,51 @@ export async function systemctl(...words: readonly string[]): Promise<string> {
   }
 }
 
-export type FirstWords =
+/** The text of the peer's unit; undefined if Skein is no service here. */
+export const readUnit = (): string | undefined =>
+  existsSync(UNIT_FILE) ? readFileSync(UNIT_FILE, 'utf8') : undefined;
+
+export const isActive = async (unit: string): Promise<boolean> =>
+  /^activ/.test(await systemctl('show', '--property=ActiveState', '--value', unit));
+
+/** Stops it and removes its file, if there is one. */
+export async function removeUnit(unit: string): Promise<void> {
+  if (!existsSync(unitFile(unit))) return;
+  await systemctl('disable', '--now', unit);
+  // Otherwise systemd goes on listing a unit that has failed.
+  await systemctl('reset-failed', unit).catch(() => undefined);
+  rmSync(unitFile(unit));
+  await systemctl('daemon-reload');
+}
+
+export type StartOutcome =
   | { readonly ready: string }
   | { readonly failure: string }
-  /** It did not say anything yet. */
+  /** It still runs, and is not ready yet. */
   | undefined;
 
-/** Starts the service and listens to its log until it is ready or failed, or for `limitMs`. */
-export async function startAndListen(
-  verb: 'start' | 'restart',
-  limitMs: number,
-): Promise<FirstWords> {
-  // Lines of an earlier service have older cursors.
-  const flags = [`--unit=${UNIT}`, '--output=cat', '--quiet'];
-  const { stdout } = await promisify(execFile)('journalctl', [
-    '--show-cursor',
-    '--lines=0',
-    '--quiet',
-  ]);
+/** Starts the stopped service and follows its log until it is ready or has failed, or for `timeoutMs`. */
+export async function startAndListen(timeoutMs: number): Promise<StartOutcome> {
+  // Lines of an earlier run have older cursors.
+  const journalctl = (...words: readonly string[]) => promisify(execFile)('journalctl', words);
+  await journalctl('--sync');
+  const { stdout } = await journalctl('--show-cursor', '--lines=0', '--quiet');
   const cursor = /^-- cursor: (.+)$/m.exec(stdout)?.[1];
   const since = cursor === undefined ? '--lines=0' : `--after-cursor=${cursor}`;
-  const journal = spawn('journalctl', [...flags, since, '--follow'], {
+  const flags = [`--unit=${UNIT}`, '--output=cat', '--quiet', since, '--follow'];
+  const journal = spawn('journalctl', flags, {
     stdio: ['ignore', 'pipe', 'ignore'],
-    timeout: limitMs,
+    timeout: timeoutMs,
   });
   try {
-    await systemctl(verb, UNIT);
+    await systemctl('start', UNIT);
     for await (const line of createInterface({ input: journal.stdout })) {
       const [, kind, words = ''] = /^(ready |skein: )(.*)$/.exec(line) ?? [];
       if (kind !== undefined) return kind === 'ready ' ? { ready: words } : { failure: words };
+      // It has crashed without a message. That of a peer that has failed may follow systemd's, but not its restart.
+      if (line.startsWith(`${UNIT}: Scheduled restart job`)) {
+        return { failure: 'The peer has crashed: `journalctl -u skein` shows its last lines.' };
+      }
     }
     return undefined;
   } finally {

@@ -1,24 +1,23 @@
 // The systemd unit of the service: examples/skein.service with another command. Pure.
 
 const COMMAND = /^ExecStart=(.*)$/m;
-const WORD = /"(?:\\.|[^"\\])*"|\S+/g;
-/** Flags of the start that joins or restores a cluster. */
-export const SAID_ONCE: readonly string[] = [
-  'join',
-  'token',
-  'token-file',
-  'restore',
-  'passphrase-file',
-  'yes',
-];
-const isSaidOnce = new RegExp(`^"?--(?:${SAID_ONCE.join('|')})(?:=|"?$)`);
+const WORD = /"((?:\\.|[^"\\])*)"|\S+/g;
+
+/** The unit sets this variable, so that the peer knows that it is a service. */
+export const SERVICE_VARIABLE = 'SKEIN_SERVICE';
+/** The exit code of a service whose membership is over. The unit tells systemd not to restart it then. */
+export const MEMBERSHIP_OVER_EXIT = 78;
 
 /** What systemd would not leave as it is: `%` names facts about the unit, and `$` variables. */
 const escaped = (word: string): string =>
   word
     .replaceAll('\\', String.raw`\\`)
+    .replaceAll('\n', String.raw`\n`)
     .replaceAll('%', '%%')
     .replaceAll('$', '$$$$');
+
+const unescaped = (word: string): string =>
+  word.replace(/\\(.)|%(%)|\$(\$)/g, (match) => (match === String.raw`\n` ? '\n' : match[1]!));
 
 const quoted = (word: string): string =>
   /^[^\s'"\\;]+$/.test(word) ? escaped(word) : `"${escaped(word).replaceAll('"', String.raw`\"`)}"`;
@@ -26,20 +25,13 @@ const quoted = (word: string): string =>
 /** The line as it stands in a unit. */
 export const commandText = (words: readonly string[]): string => words.map(quoted).join(' ');
 
-/** `template` is any unit with one command, and `command` what commandText() made. */
-export const unitText = (template: string, command: string): string =>
-  template.replace(COMMAND, () => `ExecStart=${command}`);
+/** `template` is any unit with one command. */
+export const unitText = (template: string, command: readonly string[]): string =>
+  template.replace(COMMAND, () => `ExecStart=${commandText(command)}`);
 
-/** The flags of the peer in a unit, as they stand there. */
-export const flagsText = (unit: string): string =>
-  /^ExecStart=.*? up ?(.*)$/m.exec(unit)?.[1] ?? '';
-
-/** Without those that a peer needs only until it is a member. */
-export const lastingText = (flags: string): string =>
-  (flags.match(WORD) ?? []).filter((word) => !isSaidOnce.test(word)).join(' ');
-
-/** The data directory that a unit names. */
-export function dataOf(unit: string): string {
-  const [, spaced, plain] = /"--data=([^"]*)"|--data=(\S+)/.exec(flagsText(unit)) ?? [];
-  return spaced ?? plain ?? '';
+/** The words after `skein up` in a unit. */
+export function unitFlags(unit: string): readonly string[] {
+  const line = COMMAND.exec(unit.replaceAll('\\\n', ' '))?.[1] ?? '';
+  const words = [...line.matchAll(WORD)].map(([word, inner]) => unescaped(inner ?? word));
+  return words.includes('up') ? words.slice(words.indexOf('up') + 1) : [];
 }

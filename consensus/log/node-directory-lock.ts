@@ -42,7 +42,7 @@ export async function lockDirectory(directory: string): Promise<() => Promise<vo
 function refused(directory: string, pid: number): SkeinError {
   return new SkeinError(
     'conflict',
-    `${directory} is in use by process ${pid}: stop it, or give this peer another directory`,
+    `${directory} is in use by process ${pid}: stop it (a service with systemctl stop skein), or give this peer another directory`,
     { directory, pid },
   );
 }

@@ -67,3 +67,21 @@ async function guard(range: string, chain: string): Promise<void> {
   const isThere = (await iptables(range, '-C', chain, ...rule)) !== undefined;
   if (!isThere) await iptables(range, '-I', chain, '1', ...rule);
 }
+
+/**
+ * A shell command that undoes `openServiceRange` for all ranges. The kernel's own local routes on loopback have a source
+ * address or no prefix length.
+ */
+export const CLOSE_SERVICE_RANGES: string = [
+  ['-4', 'iptables'],
+  ['-6', 'ip6tables'],
+]
+  .map(([family, program]) => {
+    const ranges = `ip ${family} route show table local dev lo proto kernel | grep -v ' src ' | grep -o '^local [^ ]*/[0-9]*' | cut -c7-`;
+    const guards = ['PREROUTING', 'OUTPUT'].map(
+      (chain) => `${program} -w -t nat -D ${chain} ${guardOf('"$range"').join(' ')}`,
+    );
+    const route = `ip ${family} route del table local local "$range" dev lo`;
+    return `for range in $(${ranges}); do ${[route, ...guards].join('; ')}; done`;
+  })
+  .join('; ');

@@ -1,6 +1,6 @@
 // The layout of a peer's data directory, and the lock that lets one process at a time use it.
 
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { nodeDisk } from '../../../consensus/index.ts';
 import { SkeinError } from '../../../runtime/index.ts';
 
@@ -31,6 +31,17 @@ export const placesIn = (directory: string) => ({
   broughtVolumes: join(directory, 'brought-volumes.json'),
   kubeconfig: join(directory, 'kubeconfig'),
 });
+
+/** Lock files, rotated audit logs, and logs that were set aside. */
+const NUMBERED = /^(lock\.\d+\.[\w-]+|audit(-[\dTZ.-]+)?\.log|log\.set-aside-.+)$/;
+/** The ending of a file that is being written, or of the membership of a peer that has left. */
+const ENDING = /\.([0-9a-f]{8}|new|left)$/;
+
+/** Those of the names in a data directory that a peer has made. The directory may also hold files of its user. */
+export function dataEntries(names: readonly string[]): readonly string[] {
+  const own = Object.values(placesIn('')).map((path) => basename(path));
+  return names.filter((name) => own.includes(name.replace(ENDING, '')) || NUMBERED.test(name));
+}
 
 /** Allows only one process per data directory. The log has a lock too, but it is taken later. */
 export async function lockData(directory: string): Promise<() => Promise<void>> {

@@ -2,16 +2,18 @@
 //
 //   1. the driver given as an option
 //   2. the driver used before, because its pods are still there
-//   3. the engine that is found, or processes without one
+//   3. the engine that is found
+//   4. processes; a service runs only the pods that ask for them, and looks for an engine again at its next start
 
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { writePrivateFile } from '../../../mesh/index.ts';
-import { SkeinError } from '../../../runtime/index.ts';
+import { failed, SkeinError } from '../../../runtime/index.ts';
 import type { Logger, Result } from '../../../runtime/index.ts';
 import type { ContainerDriver } from '../../node/containers/driver/container-driver.ts';
 import type { FoundEngine } from '../../node/containers/cri/find-engine.ts';
 import { USUAL_SOCKETS } from '../../node/containers/cri/usual-sockets.ts';
+import { ENGINE_REMEDY } from '../../node/doctor/checks/engine-check.ts';
 import { findPods, removeLeftPods } from '../../node/containers/found-pods.ts';
 import { createProcessContainerDriver } from '../../node/containers/process/process-container-driver.ts';
 import { createRoutingDriver } from '../../node/containers/driver/routing-driver.ts';
@@ -19,18 +21,22 @@ import type { LogInbox } from '../../objects/logs/log-inbox.ts';
 import { podWorkDirectory } from './host-machine.ts';
 import type { DriverName, HostOptions } from './host-options.ts';
 
-interface Choice {
+export interface Choice {
   readonly drivers: readonly DriverName[];
   /** The engine's socket. Absent if no engine is used. */
   readonly socket?: string;
   /** Whether the user has chosen the drivers. Absent in files of earlier releases. */
   readonly isAsked?: boolean;
+  /** A service that has found no engine yet. */
+  readonly awaitsEngine?: true;
 }
 
 export interface HostDrivers {
   readonly names: readonly DriverName[];
   /** The engine's socket; undefined without one. */
   readonly socket: string | undefined;
+  /** Why pods run as processes although nobody chose that; undefined otherwise. */
+  readonly engineProblem: string | undefined;
   /** `range` is a range of loopback addresses for pods that run as processes. */
   readonly create: (range: string | undefined) => ContainerDriver;
 }
@@ -46,7 +52,7 @@ export interface DriversPlace {
   readonly logInbox?: LogInbox | undefined;
 }
 
-type Asked = Pick<HostOptions, 'drivers' | 'criSocket' | 'log'>;
+type Asked = Pick<HostOptions, 'drivers' | 'criSocket' | 'isService' | 'log'>;
 
 /** Throws `unavailable` when an engine is asked for and none answers. */
 export async function hostDrivers(asked: Asked, place: DriversPlace): Promise<HostDrivers> {
@@ -66,23 +72,57 @@ export async function hostDrivers(asked: Asked, place: DriversPlace): Promise<Ho
     await (wayOf(choice) === wayOf(before) ? written.catch(() => undefined) : written);
   }
   const makers = await Promise.all(choice.drivers.map((name) => makerOf(name, choice, log, place)));
+  const engineProblem = choice.isAsked === false ? await whyNoEngine(place) : undefined;
+  if (engineProblem !== undefined) {
+    log.warn('pods run as processes, and images cannot run', {
+      why: engineProblem,
+      remedy: ENGINE_REMEDY,
+    });
+  }
   return {
+    engineProblem,
     names: choice.drivers,
     socket: choice.drivers.includes('cri') ? choice.socket : undefined,
     create: (range) => {
       const [first, second] = makers.map((make) => make(range));
+      if (choice.awaitsEngine === true) return onlyOnRequest(first!, engineProblem!);
       return second === undefined ? first! : createRoutingDriver(first!, second);
     },
   };
+}
+
+async function whyNoEngine({ sockets }: DriversPlace): Promise<string> {
+  const found = await findEngine(sockets);
+  return found.ok
+    ? `${found.value.socket} answers now, but the peer keeps the driver that it started with`
+    : found.error.message;
+}
+
+/** Otherwise a pod with a command would run a program of the machine instead of its image. */
+const onlyOnRequest = (processes: ContainerDriver, problem: string): ContainerDriver => ({
+  ...processes,
+  runPod: async (config) => {
+    if (config.runtimeHandler === processes.name) return processes.runPod(config);
+    const why = `this node has no container engine (${problem}): ${ENGINE_REMEDY}`;
+    return failed(new SkeinError('unavailable', why));
+  },
+});
+
+/** Loads the engine's client only when it is called. */
+export async function findEngine(
+  sockets: readonly string[] = USUAL_SOCKETS,
+): Promise<Result<FoundEngine>> {
+  const loaded = await import('../../node/containers/cri/find-engine.ts');
+  return loaded.findEngine(sockets);
 }
 
 /**
  * The engine's driver is only loaded when it is used, because its protocol definitions are larger than everything
  * else.
  */
-async function makerOf(
+export async function makerOf(
   name: DriverName,
-  { socket }: Choice,
+  { socket }: Pick<Choice, 'socket'>,
   log: Logger,
   { peer, address, places, logInbox }: DriversPlace,
 ): Promise<HostDrivers['create']> {
@@ -120,16 +160,14 @@ async function choose(
   const isSame =
     (drivers === undefined || drivers.join() === before?.drivers.join()) &&
     (criSocket === undefined || criSocket === before?.socket);
-  const misjudged =
-    before !== undefined && isSame ? await misjudgedEngine(before, log, place) : undefined;
-  if (misjudged !== undefined) return misjudged;
+  const late = before !== undefined && isSame ? await lateEngine(before, log, place) : undefined;
+  if (late !== undefined) return late;
   if (before !== undefined && isSame) {
     log.info('pods run as before', { drivers: before.drivers.join(), ...engineField(before) });
     return before;
   }
-  const { findEngine } = await import('../../node/containers/cri/find-engine.ts');
-  const sockets = criSocket === undefined ? (place.sockets ?? USUAL_SOCKETS) : [criSocket];
-  const found: Result<FoundEngine> = await findEngine(sockets);
+  const sockets = criSocket === undefined ? place.sockets : [criSocket];
+  const found = await findEngine(sockets);
   if (found.ok) {
     const { socket, name } = found.value;
     log.info('pods run in the container engine of this machine', { engine: name, socket });
@@ -141,23 +179,27 @@ async function choose(
       'start one, name its socket with --cri-socket PATH, or run pods as processes with --driver process';
     throw new SkeinError('unavailable', `no container engine answers (${why}); ${remedy}`);
   }
-  log.info('pods run as processes: no container engine answers', { why });
-  return { drivers: ['process'], isAsked: false };
+  return {
+    drivers: ['process'],
+    isAsked: false,
+    ...(asked.isService === true && { awaitsEngine: true }),
+  };
 }
 
 /**
- * Earlier releases treated an engine with any warning as missing, and stayed with processes. If no such pods are left,
- * the engine is used now. Otherwise the user must decide, because these pods would end.
+ * A service may have waited for an engine, and the first release treated one with any warning as missing. If no pods
+ * run as processes, the engine is used now. Otherwise the user must decide, because these pods would end.
  */
-async function misjudgedEngine(
+async function lateEngine(
   before: Choice,
   log: Logger,
   place: DriversPlace,
 ): Promise<Choice | undefined> {
-  if (before.isAsked !== undefined || before.drivers.join() !== 'process') return undefined;
-  const { findEngine } = await import('../../node/containers/cri/find-engine.ts');
-  const found = await findEngine(place.sockets ?? USUAL_SOCKETS);
-  if (!found.ok || found.value.warnings.length === 0) return undefined;
+  const isAwaited = before.awaitsEngine === true;
+  const isOfFirstRelease = before.isAsked === undefined && before.drivers.join() === 'process';
+  if (!isAwaited && !isOfFirstRelease) return undefined;
+  const found = await findEngine(place.sockets);
+  if (!found.ok || (!isAwaited && found.value.warnings.length === 0)) return undefined;
   const { socket, name, warnings } = found.value;
   const what = { engine: name, socket, warnings: warnings.join() };
   const processes = (await makerOf('process', before, log, place))(undefined);
@@ -178,7 +220,10 @@ const wayOf = (choice: Choice | undefined): string =>
 const engineField = ({ socket }: Choice): Readonly<Record<string, string>> =>
   socket === undefined ? {} : { socket };
 
-async function readChoice({ drivers, pods }: DriversPlace['places']): Promise<Choice | undefined> {
+export async function readChoice({
+  drivers,
+  pods,
+}: DriversPlace['places']): Promise<Choice | undefined> {
   try {
     return JSON.parse(await readFile(drivers, 'utf8')) as Choice;
   } catch (error) {

@@ -52,6 +52,8 @@ export interface HostOptions {
    * no engine answers. With both, `cri` comes first, and pods run as processes if their RuntimeClass says so.
    */
   readonly drivers?: readonly DriverName[];
+  /** Started by the unit of `skein install`. Without an engine, only pods that ask for it run as processes. */
+  readonly isService?: boolean;
   /** The engine's unix socket. Default: the usual sockets of containerd and CRI-O. */
   readonly criSocket?: string;
   /**

@@ -30,6 +30,9 @@ import {
   readZoneMemory,
   surveyHost,
 } from './host-machine.ts';
+import type { HostDrivers } from './host-drivers.ts';
+import type { HostOptions } from './host-options.ts';
+import type { MachineSurvey } from '../../node/doctor/machine-survey.ts';
 import type { Prepared } from './host-preparation.ts';
 import { hostMetrics } from './host-metrics.ts';
 import { hostPodNetwork } from './host-pod-network.ts';
@@ -114,7 +117,7 @@ export function machinePorts({
       measureLoad: createLoadMeter(),
       measureProcess,
       createReader: ({ images }) => createMachineStateReader(dataDirectory, images),
-      survey: (driver) => surveyHost(driver, options),
+      survey: (driver) => surveyWithEngine(driver, options, drivers),
       ...(priceFile !== undefined && { readPrice: () => readPrice(priceFile) }),
     },
     pods: {
@@ -186,4 +189,19 @@ export function machinePorts({
       }),
     },
   };
+}
+
+/** Looks only at the engine that the peer uses: another one that answers, such as Docker's, does not help its pods. */
+async function surveyWithEngine(
+  driver: string | undefined,
+  options: HostOptions,
+  { socket, engineProblem }: HostDrivers,
+): Promise<MachineSurvey> {
+  const survey = await surveyHost(
+    driver,
+    socket === undefined ? options : { ...options, criSocket: socket },
+  );
+  if (engineProblem === undefined) return survey;
+  const noEngine = { why: engineProblem.slice(0, 1_024), isService: options.isService === true };
+  return { ...survey, noEngine };
 }

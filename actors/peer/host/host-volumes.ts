@@ -40,8 +40,10 @@ export const createHostVolumeMounts = (
 function volumeDirectory(driver: ContainerDriver, peerId: string, volumes: string): string {
   const { mounts } = (driver.forHandler?.('process') ?? driver).capabilities;
   const isOpen = mounts !== 'mounted' && process.getuid?.() === 0;
-  return isOpen ? `/var/lib/skein-volumes/${peerId}` : volumes;
+  return isOpen ? openVolumeDirectory(peerId) : volumes;
 }
+
+export const openVolumeDirectory = (peerId: string): string => `/var/lib/skein-volumes/${peerId}`;
 
 const TMPFS_MAGIC = 0x01021994;
 

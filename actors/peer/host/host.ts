@@ -192,6 +192,7 @@ async function run(prepared: Prepared): Promise<HostedPeer> {
     membership.isLeaving = left.ok;
     if (!left.ok) return left;
     await kept.end();
+    membership.isOver = true;
     // The answer to the request must be sent before the peer ends.
     clock.setTimer(CLOSE_GRACE_MS, () => end(undefined));
     return left;

@@ -106,13 +106,14 @@ export function keepCredentials(path: string, credentials: Credentials): KeptCre
 /** Ends the membership on disk, so that the directory's identity and log are never used for a new peer. */
 export const endCredentials = (path: string): Promise<void> => rename(path, leftPath(path));
 
+export const hasLeft = (path: string): Promise<boolean> =>
+  access(leftPath(path)).then(
+    () => true,
+    () => false,
+  );
+
 async function noneUnlessLeft(path: string): Promise<undefined> {
-  try {
-    await access(leftPath(path));
-  } catch {
-    // The usual case: this directory was never used.
-    return undefined;
-  }
+  if (!(await hasLeft(path))) return undefined;
   throw new SkeinError(
     'conflict',
     `the peer of the data directory ${dirname(path)} has left its cluster; choose another with --data DIR, or remove this one`,

@@ -73,7 +73,7 @@ export function quorumAlert(
     machines: missing,
     title: `Nothing can be changed: ${self} reaches no quorum`,
     why: `it hears ${heard} of ${voters.length} voters${missing.length === 0 ? '' : `, and not ${missing.join(', ')}`}. What runs goes on, and nothing lost is replaced`,
-    remedy: `Start ${missing.length === 0 ? 'the others' : missing.join(', ')}, or mend the network. If most voters are lost for good: skein recover --dry-run`,
+    remedy: `Start ${missing.length === 0 ? 'the others' : missing.join(', ')}, or mend the network. If most voters are lost for good, run on each survivor: systemctl stop skein; skein recover --dry-run`,
     sinceMs,
     firedAtMs: nowMs,
   };

@@ -4,9 +4,9 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import {
   commandText,
-  dataOf,
-  flagsText,
-  lastingText,
+  MEMBERSHIP_OVER_EXIT,
+  SERVICE_VARIABLE,
+  unitFlags,
   unitText,
 } from '../../../cli/service/unit.ts';
 
@@ -14,8 +14,14 @@ const example = readFileSync('examples/skein.service', 'utf8');
 
 describe('the unit of the service', () => {
   it('is the example but for its command', () => {
-    const unit = unitText(example, '/bin/skein up --name=one');
+    const unit = unitText(example, ['/bin/skein', 'up', '--name=one']);
     assert.equal(unit.replace('/bin/skein up --name=one', '/usr/local/bin/skein up'), example);
+  });
+
+  it('tells the peer that it is a service, and does not restart one whose membership is over', () => {
+    const lines = example.split('\n');
+    assert.ok(lines.includes(`Environment=${SERVICE_VARIABLE}=1`));
+    assert.ok(lines.includes(`RestartPreventExitStatus=${MEMBERSHIP_OVER_EXIT}`));
   });
 
   it('has words as they were given, whatever systemd reads into them', () => {
@@ -33,12 +39,18 @@ describe('the unit of the service', () => {
     );
   });
 
-  it('tells its flags and its data, without how it joined or was restored', () => {
-    const joining = ['--join=first', '--token-file=/my "token"'];
-    const restoring = ['--restore=/a b', '--yes', '--passphrase-file=/p'];
-    const flags = ['--data=/data of mine', ...joining, '--name=one', ...restoring];
-    const unit = unitText(example, commandText(['/usr/bin/node', '/skein.js', 'up', ...flags]));
-    assert.equal(lastingText(flagsText(unit)), '"--data=/data of mine" --name=one');
-    assert.equal(dataOf(unit), '/data of mine');
+  it('gives back the flags that were written into it', () => {
+    const flags = [
+      '--data=/data of mine',
+      '--token-file=/my "token"',
+      String.raw`--label=a=5%$$\n`,
+      '--data=/a\nb',
+    ];
+    const unit = unitText(example, ['/usr/bin/node', '/skein.js', 'up', ...flags]);
+    assert.deepEqual(unitFlags(unit), flags);
+  });
+
+  it('reads a command that was edited by hand', () => {
+    assert.deepEqual(unitFlags('ExecStart=/bin/skein up \\\n  --name one\n'), ['--name', 'one']);
   });
 });

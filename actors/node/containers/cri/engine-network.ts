@@ -1,7 +1,7 @@
 // Gives the container engine of this machine a network of pods, if nobody else has configured one.
 
 import { existsSync, readdirSync } from 'node:fs';
-import { mkdir, rename, rm, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, readlink, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
@@ -15,11 +15,10 @@ const OWN_FILE = '05-skein.conflist';
 const PLUGINS = ['ptp', 'host-local', 'loopback'];
 const PROGRAMS = { ip: 'iproute2', nft: 'nftables' } as const;
 const PROGRAM_PLACES = ['/usr/sbin', '/usr/bin', '/sbin', '/bin'];
-/** Where engines look that do not say where. */
-const USUAL_PLACE = {
-  directory: '/etc/cni/net.d',
-  programs: ['/opt/cni/bin', '/usr/lib/cni', '/usr/libexec/cni'],
-};
+/** Where engines look that do not say where, such as CRI-O. */
+const USUAL_PLACE = { directory: '/etc/cni/net.d', programs: ['/opt/cni/bin'] };
+/** Where packages put the plugins. */
+const PACKAGE_DIRECTORIES = ['/opt/cni/bin', '/usr/lib/cni', '/usr/libexec/cni'];
 const ANSWER_LIMIT_MS = 3_000;
 /** An engine reads a new file within milliseconds. */
 const TAKEN_LIMIT_MS = 10_000;
@@ -74,6 +73,7 @@ export function createEngineNetwork(socket: string): EngineNetwork {
     remove: async () => {
       await withPlace(() => Promise.resolve(ok(undefined)));
       await rm(join(known.directory, OWN_FILE), { force: true });
+      if (isOurs(known.directory)) await unlinkPlugins(known.programs);
     },
   };
 }
@@ -85,7 +85,7 @@ export async function networkLack(client: CriClient): Promise<string | undefined
   const { directory, programs } = place.value;
   if (!isOurs(directory)) return `its configuration in ${directory} does not work`;
   const hasPlugins = PLUGINS.every(
-    (name) => pluginAt([...programs, ...USUAL_PLACE.programs], name) !== undefined,
+    (name) => pluginAt([...programs, ...PACKAGE_DIRECTORIES], name) !== undefined,
   );
   const packages = [
     ...(hasPlugins ? [] : [`containernetworking-plugins (for ${programs.join(' or ')})`]),
@@ -103,10 +103,18 @@ const pluginAt = (places: readonly string[], name: string): string | undefined =
 /** Packages put plugins where their distribution's engine looks, and others look elsewhere. */
 async function linkPlugins([own, ...others]: readonly string[]): Promise<void> {
   for (const name of own === undefined ? [] : PLUGINS) {
-    const usual = pluginAt(USUAL_PLACE.programs, name);
+    const usual = pluginAt(PACKAGE_DIRECTORIES, name);
     if (usual === undefined || pluginAt([own!, ...others], name) !== undefined) continue;
     await mkdir(own!, { recursive: true });
     await symlink(usual, join(own!, name));
+  }
+}
+
+async function unlinkPlugins([own]: readonly string[]): Promise<void> {
+  for (const name of own === undefined ? [] : PLUGINS) {
+    const path = join(own!, name);
+    const target = await readlink(path).catch(() => '');
+    if (PACKAGE_DIRECTORIES.some((at) => join(at, name) === target)) await rm(path);
   }
 }
 

@@ -12,6 +12,10 @@ const ANSWER_LIMIT_MS = 3_000;
 /** Other conditions are only advice, such as a warning about settings that the engine's next release will drop. */
 const REQUIRED = ['RuntimeReady', 'NetworkReady'];
 
+/** Docker's package of containerd comes that way. */
+const CRI_DISABLED =
+  'it does not serve CRI v1: remove "cri" from disabled_plugins in /etc/containerd/config.toml and restart containerd, which must be 1.6 or later';
+
 export interface FoundEngine {
   readonly socket: string;
   /** Name and version, such as `containerd 1.6.20`. */
@@ -22,8 +26,16 @@ export interface FoundEngine {
 
 /** Finds the first socket with an engine that can run pods. Otherwise explains the problem for each socket. */
 export async function findEngine(sockets: readonly string[]): Promise<Result<FoundEngine>> {
+  const present = sockets.filter(existsSync);
+  if (present.length === 0) {
+    const why =
+      sockets.length === 1
+        ? `${sockets[0]}: there is no such socket`
+        : 'neither containerd nor CRI-O runs';
+    return failed(new SkeinError('unavailable', why));
+  }
   const reasons: string[] = [];
-  for (const socket of sockets) {
+  for (const socket of present) {
     const examined = await examineEngine(socket);
     if (examined.ok) return examined;
     reasons.push(`${socket}: ${examined.error.message}`);
@@ -32,11 +44,13 @@ export async function findEngine(sockets: readonly string[]): Promise<Result<Fou
 }
 
 async function examineEngine(socket: string): Promise<Result<FoundEngine>> {
-  if (!existsSync(socket)) return failed(new SkeinError('not-found', 'there is no such socket'));
   const client = createCriClient(socket);
   try {
     const version = await client.call('Version', {}, ANSWER_LIMIT_MS);
-    if (!version.ok) return version;
+    if (!version.ok) {
+      const isDisabled = version.error.code === 'unsupported';
+      return isDisabled ? failed(new SkeinError('unsupported', CRI_DISABLED)) : version;
+    }
     const answer = await client.call('Status', {}, ANSWER_LIMIT_MS);
     if (!answer.ok) return answer;
     const conditions = answer.value.status?.conditions ?? [];

@@ -37,7 +37,7 @@ export async function launchContainer(state: Launching, action: Start): Promise<
   if (driver.images === undefined && programOf(value).length === 0) {
     // An ephemeral container without a command gets a shell, which most debugging images have.
     if (isEphemeral(state, name)) return launch(driver, { ...value, command: [SHELL] }, refuse);
-    const why = `container "${name}" has no command: this peer runs processes, not images, so spec.containers[].command is required`;
+    const why = `container "${name}" has no command, and this node runs pods as processes, without a container engine: to run images, run \`skein install --driver cri\` there; to run a program of the machine, set spec.containers[].command`;
     return refuse('CreateContainerError', why);
   }
   return launch(driver, value, refuse);

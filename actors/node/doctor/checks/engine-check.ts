@@ -1,12 +1,22 @@
-// Finds machines whose container engine does not answer, or that have one and run pods as plain processes.
+// Finds machines that cannot run images: their container engine is missing, unused or does not answer.
 
+import { PRIVATE_ENGINE_SOCKET } from '../../containers/cri/usual-sockets.ts';
 import type { Check, Finding } from '../finding.ts';
 
 const told = { check: 'engine' } as const;
 
+export const ENGINE_REMEDY =
+  'run `skein install --driver cri` on that machine, which sets up containerd; with `--driver process`, pods are programs of the machine';
+
 export const engineCheck: Check = ({ peers }) =>
   peers.flatMap(({ name, machine }): readonly Finding[] => {
-    const { engines = [], sockets = [] } = machine ?? {};
+    const { engines = [], sockets = [], noEngine } = machine ?? {};
+    if (noEngine !== undefined) {
+      const sentence = `${name} cannot run images, because it has no container engine: ${noEngine.why}`;
+      // A peer in a terminal is often meant to run only processes.
+      const severity = noEngine.isService ? 'fault' : 'note';
+      return [{ ...told, severity, peers: [name], sentence, remedy: ENGINE_REMEDY }];
+    }
     const answering = sockets.find(({ answers }) => answers);
     if (engines.join() === 'process' && answering !== undefined) {
       const sentence = `${name} runs pods as processes, without images, although ${answering.path} answers`;
@@ -19,6 +29,7 @@ export const engineCheck: Check = ({ peers }) =>
       dead === undefined
         ? `${name} finds no socket of a container engine: its pods cannot be started or ended`
         : `the container engine of ${name} does not answer at ${dead.path}: its pods cannot be started or ended`;
-    const remedy = `see on that machine: systemctl status containerd; journalctl -u containerd`;
+    const unit = dead?.path === PRIVATE_ENGINE_SOCKET ? 'skein-containerd' : 'containerd';
+    const remedy = `see on that machine: systemctl status ${unit}; journalctl -u ${unit}`;
     return [{ ...told, severity: 'fault', peers: [name], sentence, remedy }];
   });

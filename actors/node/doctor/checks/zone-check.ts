@@ -25,7 +25,7 @@ export const zoneCheck: Check = ({ zone, nameOf }) => {
       remedy:
         missing.length === 0
           ? 'ask again in a moment: the voters choose a leader'
-          : `start ${names(missing)}; if most voters are lost for good, skein recover --dry-run`,
+          : `start ${names(missing)}; if most voters are lost for good, run on each survivor: systemctl stop skein; skein recover --dry-run`,
     });
   }
   // A single voter never has one to spare; those that had must get it back.

@@ -9,7 +9,7 @@ import { elementCommands, ownerOf, printElement, printTable } from './table-cont
 import type { Element, NamedSet } from './table-content.ts';
 
 /** The name of this peer's tables, one for each family. Nothing outside them is touched. */
-const TABLE_NAME = 'skein';
+export const TABLE_NAME = 'skein';
 const TRIAL_NAME = 'skein-trial';
 /** Always there, so that one can ask for the table without reading it, which takes long for a large one. */
 const HERE = { name: 'here', holds: 'type inet_proto;', key: 'tcp' };

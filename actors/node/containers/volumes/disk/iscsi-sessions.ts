@@ -59,3 +59,10 @@ export function multipathOf(
     .find((holder) => read(`/sys/block/${holder}/dm/uuid`).startsWith('mpath-'));
   return device === undefined ? undefined : { device, name: read(`/sys/block/${device}/dm/name`) };
 }
+
+/** The disks to which any peer of this machine has sessions. Their interfaces are named `skein-ID`. */
+export const connectedDisks = (): readonly { readonly id: string; readonly target: string }[] =>
+  list(SESSIONS).flatMap((session) => {
+    const id = /^skein-(.+)$/.exec(read(join(SESSIONS, session, 'ifacename')))?.[1];
+    return id === undefined ? [] : [{ id, target: read(join(SESSIONS, session, 'targetname')) }];
+  });

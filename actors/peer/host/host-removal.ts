@@ -1,0 +1,142 @@
+// Removes from a machine what stopped peers have left running or mounted there: pods, proxy, network and volumes.
+
+import { existsSync, readdirSync, realpathSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { createSystemClock, SkeinError } from '../../../runtime/index.ts';
+import type { Logger, Result } from '../../../runtime/index.ts';
+import { createEngineNetwork } from '../../node/containers/cri/engine-network.ts';
+import { podOwners, removeImages } from '../../node/containers/cri/engine-contents.ts';
+import { USUAL_SOCKETS } from '../../node/containers/cri/usual-sockets.ts';
+import { removeLeftPods } from '../../node/containers/found-pods.ts';
+import { removeGroup } from '../../node/containers/keeper/control-group.ts';
+import { PODS_CGROUP } from '../../node/containers/manifest/pod-cgroup.ts';
+import { connectedDisks } from '../../node/containers/volumes/disk/iscsi-sessions.ts';
+import { mountsBelow, unmountBelow } from '../../node/containers/volumes/disk/mount-table.ts';
+import { createNodeIscsiDisks } from '../../node/containers/volumes/disk/node-iscsi-disks.ts';
+import { copyFiles } from '../../node/copies/copy-files.ts';
+import { createDrbdDevices } from '../../node/copies/drbd-devices.ts';
+import { CLOSE_SERVICE_RANGES } from '../../node/routing/ip-service-range.ts';
+import { LEAVE_FIREWALL } from '../../node/routing/packets/firewall-openings.ts';
+import { TABLE_NAME } from '../../node/routing/packets/packet-table.ts';
+import { REMOVE_ALL } from '../../node/routing/pods/entries-left.ts';
+import { createShellNetworkLinks } from '../../node/routing/pods/shell-network-links.ts';
+import { placesIn } from './host-data.ts';
+import { makerOf } from './host-drivers.ts';
+import { podWorkDirectory } from './host-machine.ts';
+import { createHostProxy } from './host-proxy.ts';
+import { openVolumeDirectory } from './host-volumes.ts';
+
+/** Has a directory for each peer that root has run since the machine started. */
+const RUNTIME_DIRECTORY = '/run/skein';
+const ADDRESS = '127.0.0.1';
+
+export interface RemovalScope {
+  readonly dataDirectory: string;
+  /** The socket of the peer's engine, which may be none of the usual ones. */
+  readonly socket: string | undefined;
+  readonly log: Logger;
+}
+
+function valueOf<T>(result: Result<T>): T {
+  if (!result.ok) throw result.error;
+  return result.value;
+}
+
+/** The engines that run, each with the peers that have pods there. Throws if the peer's own engine hangs. */
+async function runningEngines({
+  socket: own,
+}: RemovalScope): Promise<ReadonlyMap<string, readonly string[]>> {
+  const engines = new Map<string, readonly string[]>();
+  for (const socket of new Set([...(own === undefined ? [] : [own]), ...USUAL_SOCKETS])) {
+    if (!existsSync(socket)) continue;
+    const owners = await podOwners(socket);
+    if (owners.ok) engines.set(socket, owners.value);
+    else if (socket === own && owners.error.code !== 'unsupported') {
+      const why = `the container engine at ${socket} does not answer, so its pods cannot be removed (${owners.error.message}): start it and try again`;
+      throw new SkeinError('unavailable', why);
+    }
+  }
+  return engines;
+}
+
+/** The ids of all peers that have left something here, also of those whose data directory is gone. */
+export async function peersOnMachine(scope: RemovalScope): Promise<readonly string[]> {
+  const names = existsSync(RUNTIME_DIRECTORY) ? readdirSync(RUNTIME_DIRECTORY) : [];
+  const owners = [...(await runningEngines(scope)).values()].flat();
+  // Peer ids are base58 multihashes; replicated volumes are mounted beside them.
+  return [...new Set([...names.filter((name) => name.startsWith('12D3')), ...owners])];
+}
+
+/** Ends the pods and proxies of these peers, and removes the machine's pod network. No peer may run meanwhile. */
+export async function removePeerWork(peers: readonly string[], scope: RemovalScope): Promise<void> {
+  const { dataDirectory, log } = scope;
+  const places = placesIn(dataDirectory);
+  const engines = await runningEngines(scope);
+  for (const peer of peers) {
+    const place = { peer, address: ADDRESS, places };
+    const sockets = [...engines].flatMap(([socket, owners]) =>
+      owners.includes(peer) ? socket : [],
+    );
+    for (const socket of sockets) {
+      await removeLeftPods((await makerOf('cri', { socket }, log, place))(undefined), log);
+      if (valueOf(await podOwners(socket)).includes(peer)) {
+        throw new SkeinError(
+          'unavailable',
+          `the container engine at ${socket} did not remove all pods`,
+        );
+      }
+    }
+    if (existsSync(places.pods)) {
+      await removeLeftPods((await makerOf('process', {}, log, place))(undefined), log);
+    }
+    const proxy = { peer, places, nodeAddress: ADDRESS, isOpen: true, ownPorts: [] };
+    valueOf(
+      await createHostProxy({ ...proxy, clock: createSystemClock(), isLent: () => false }).end(),
+    );
+    await removeDirectory(join(RUNTIME_DIRECTORY, peer));
+    await removeDirectory(podWorkDirectory(peer, places.pods));
+  }
+  removeGroup(PODS_CGROUP);
+  for (const socket of engines.keys()) await createEngineNetwork(socket).remove();
+  await removeNetwork();
+}
+
+async function removeNetwork(): Promise<void> {
+  const tables = ['ip', 'ip6'].map((family) => `nft delete table ${family} ${TABLE_NAME}`);
+  const commands = [...tables, LEAVE_FIREWALL, CLOSE_SERVICE_RANGES, ...REMOVE_ALL];
+  const shell = createShellNetworkLinks(['sh']);
+  // Any of it may be missing, and so may the programs.
+  const done = await shell.ask(`{ ${commands.join('; ')}; }`);
+  shell.close();
+  valueOf(done);
+}
+
+/** Detaches the volumes of other machines and storage services, and deletes the data of this peer's own. */
+export async function removeVolumes(peers: readonly string[], scope: RemovalScope): Promise<void> {
+  const { volumes, copies } = placesIn(scope.dataDirectory);
+  for (const directory of [volumes, ...peers.map(openVolumeDirectory)]) {
+    await removeDirectory(directory);
+  }
+  const disks = createNodeIscsiDisks(scope.log);
+  for (const disk of connectedDisks()) valueOf(await disks.disconnect(disk));
+  const devices = createDrbdDevices({ directory: copies, address: ADDRESS });
+  for (const { volume, number } of existsSync(copies) ? copyFiles(copies) : []) {
+    valueOf(await devices.act({ volume, number, sizeBytes: 0, secret: '' }, { type: 'remove' }));
+  }
+}
+
+export async function removeEngineImages(socket: string): Promise<void> {
+  if (existsSync(socket)) valueOf(await removeImages(socket));
+}
+
+/** Unmounts first, so that no file of an NFS server or a host path is deleted through a mount. */
+export async function removeDirectory(path: string): Promise<void> {
+  const real = existsSync(path) ? realpathSync(path) : path;
+  await unmountBelow(real);
+  const [mounted] = await mountsBelow(real);
+  if (mounted !== undefined) {
+    throw new SkeinError('conflict', `${mounted} is still mounted: unmount it and try again`);
+  }
+  await rm(path, { recursive: true, force: true });
+}

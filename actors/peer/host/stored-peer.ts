@@ -1,0 +1,46 @@
+// What a data directory says of its peer, read without starting that peer.
+
+import { existsSync } from 'node:fs';
+import { loadIdentity, parseToken } from '../../../mesh/index.ts';
+import { hasLeft, readCredentials } from '../../zone/admission/file-credentials.ts';
+import type { Credentials } from '../../zone/admission/file-credentials.ts';
+import { placesIn } from './host-data.ts';
+import { readChoice } from './host-drivers.ts';
+import type { Choice } from './host-drivers.ts';
+import { pinOf } from './host-membership.ts';
+
+export interface StoredPeer {
+  /** Undefined until a peer has started in the directory. */
+  readonly id: string | undefined;
+  readonly choice: Choice | undefined;
+  /** `ended`: it was removed or found to be a clone, and may join again. After `left` it cannot. */
+  readonly state: 'new' | 'member' | 'ended' | 'left';
+  /** Present in the states `member` and `ended`. */
+  readonly membership?: Pick<Credentials, 'cluster' | 'zone' | 'name' | 'isWitness' | 'ended'> & {
+    readonly isFounder: boolean;
+    /** Whether the token joins another cluster or founds another zone. False for a text that is no token. */
+    readonly isForeignToken: (token: string) => boolean;
+  };
+}
+
+/** Rejects when one of its files is damaged. */
+export async function readStoredPeer(dataDirectory: string): Promise<StoredPeer> {
+  const places = placesIn(dataDirectory);
+  const id = existsSync(places.identity) ? (await loadIdentity(places.identity)).peer : undefined;
+  const choice = await readChoice(places);
+  if (await hasLeft(places.credentials)) return { id, choice, state: 'left' };
+  const credentials = await readCredentials(places.credentials);
+  if (credentials === undefined) return { id, choice, state: 'new' };
+  const isForeignToken = (text: string): boolean => {
+    const token = parseToken(text);
+    if (!token.ok) return false;
+    const { newZone, authorityHash } = token.value;
+    return newZone === undefined
+      ? Buffer.compare(authorityHash, pinOf(credentials)) !== 0
+      : newZone !== credentials.zone;
+  };
+  const { cluster, zone, name, isWitness, ended } = credentials;
+  const isFounder = credentials.introductions.length === 0;
+  const membership = { cluster, zone, name, isWitness, ended, isFounder, isForeignToken };
+  return { id, choice, state: ended === undefined ? 'member' : 'ended', membership };
+}

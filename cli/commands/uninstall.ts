@@ -1,0 +1,44 @@
+// `skein uninstall`: removes the service, and with --purge everything else that Skein has put on this machine.
+
+import { parseArguments } from '../arguments.ts';
+import type { Command } from '../command.ts';
+import { refused, wrongUsage } from '../failure.ts';
+import { defaultDataDirectory } from '../kubeconfig.ts';
+import { assertServices, readUnit, removeUnit, UNIT } from '../service/systemd.ts';
+import { unitFlags } from '../service/unit.ts';
+import { installCommand } from './install.ts';
+
+export const uninstallCommand: Command = {
+  name: 'uninstall',
+  summary: 'Remove that service; with --purge also pods and data',
+  usage: '[--purge]',
+  flags: {
+    purge: { help: 'also remove pods, volumes, network, configuration and data' },
+    yes: { help: 'with --purge: do not ask' },
+  },
+  asksPeer: false,
+  examples: ['skein uninstall', 'skein leave --peer peer-2 && skein uninstall --purge'],
+  run: async (invocation) => {
+    const { args, terminal } = invocation;
+    if (args.positionals.length > 0) throw wrongUsage('It takes no argument.', 'uninstall');
+    assertServices('uninstall', terminal);
+    const unit = readUnit();
+    const named = parseArguments(installCommand, unitFlags(unit ?? '')).text('data');
+    if (args.isSet('purge') === true) {
+      const { purge } = await import('../service/purge.ts');
+      return purge(invocation, named);
+    }
+    if (unit === undefined) {
+      throw refused(
+        'Skein is no service here. `skein uninstall --purge` removes its pods and data.',
+      );
+    }
+    await removeUnit(UNIT);
+    terminal.out(`Skein is no service any more. What stays:
+  ${named ?? defaultDataDirectory(terminal)}, with its membership: \`skein install\` goes on with it
+  its pods, its Ingress proxy and its network, unsupervised; other machines replace the pods after 30 s
+\`skein uninstall --purge\` removes all of that.
+`);
+    return undefined;
+  },
+};

@@ -1,0 +1,32 @@
+// What `skein install` has done to this machine, for later installations and for `skein uninstall --purge`.
+
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { z } from 'zod';
+import { refused } from '../failure.ts';
+
+export const CONFIGURATION_DIRECTORY = '/etc/skein';
+const RECORD = `${CONFIGURATION_DIRECTORY}/installation.json`;
+
+const schema = z.looseObject({
+  /** The packages that Skein has installed. */
+  packages: z.array(z.string()).default([]),
+  /** The peer that ran as the service last. The unit names its directory too, but `skein uninstall` removes that. */
+  peer: z.object({ id: z.string(), dataDirectory: z.string() }).optional(),
+});
+
+export type InstallationRecord = z.infer<typeof schema>;
+
+/** Empty on a machine that was installed by 0.2.0 or earlier. */
+export function readRecord(): InstallationRecord {
+  try {
+    return schema.parse(existsSync(RECORD) ? JSON.parse(readFileSync(RECORD, 'utf8')) : {});
+  } catch {
+    throw refused(`${RECORD} is damaged: remove it and try again.`);
+  }
+}
+
+export function updateRecord(change: Partial<InstallationRecord>): void {
+  mkdirSync(CONFIGURATION_DIRECTORY, { recursive: true });
+  writeFileSync(`${RECORD}.new`, `${JSON.stringify({ ...readRecord(), ...change })}\n`);
+  renameSync(`${RECORD}.new`, RECORD);
+}

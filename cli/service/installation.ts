@@ -1,0 +1,153 @@
+// Installs or changes the service: checks the request, prepares the machine, starts the peer and probes it.
+
+import { existsSync, mkdirSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { inspectMachine, readStoredPeer, removePeerWork } from '../../actors/index.ts';
+import type { HostOptions, StoredPeer } from '../../actors/index.ts';
+import { createStreamLogger, createSystemClock } from '../../runtime/index.ts';
+import { parseArguments } from '../arguments.ts';
+import type { Invocation } from '../command.ts';
+import { findingLine } from '../commands/doctor.ts';
+import { refused } from '../failure.ts';
+import type { Arguments } from '../flags.ts';
+import { hostOptions } from '../host-flags.ts';
+import { defaultDataDirectory } from '../kubeconfig.ts';
+import { withRestoration } from '../restore-choice.ts';
+import type { Terminal } from '../terminal.ts';
+import { planData, START_OVER } from './installation-plan.ts';
+import { readRecord, updateRecord } from './installation-record.ts';
+import { setUpNode } from './node-setup.ts';
+import { createJoinToken, fillClaims, probeNode, whyInUse } from './own-peer.ts';
+import { changeService } from './service-change.ts';
+import { lastingFlags, mergeFlags, STATIC_PODS } from './service-flags.ts';
+import { readUnit } from './systemd.ts';
+import { commandText, unitFlags } from './unit.ts';
+
+const NO_PEER: StoredPeer = { id: undefined, choice: undefined, state: 'new' };
+const HOW_TO_LOOK = '`systemctl status skein` and `journalctl -u skein` show the service.\n';
+
+interface Installation {
+  readonly options: HostOptions;
+  readonly args: Arguments;
+  readonly isService: boolean;
+  readonly stored: StoredPeer;
+  readonly replacesData: boolean;
+}
+
+/** Changes nothing. Throws for a request that cannot be carried out. */
+async function checkRequest(invocation: Invocation): Promise<Installation> {
+  const { command, args: given, terminal } = invocation;
+  const unit = readUnit();
+  const previous = parseArguments(command, unitFlags(unit ?? ''));
+  const dataOf = (args: Arguments): string =>
+    resolve(terminal.directory, args.text('data') ?? defaultDataDirectory(terminal));
+  const dataDirectory = dataOf(mergeFlags(previous, given, false));
+  if (unit !== undefined && dataDirectory !== dataOf(previous)) {
+    throw refused(
+      `The data of this peer is in ${dataOf(previous)}, not in ${dataDirectory}. To use another directory, run ` +
+        '`skein uninstall` first, and move the data there if the peer is to keep it.',
+    );
+  }
+  const stored = await readStoredPeer(dataDirectory);
+  const args = mergeFlags(previous, given, stored.state !== 'new');
+  const log = createStreamLogger({
+    stream: terminal.errStream,
+    clock: createSystemClock(),
+    level: 'warn',
+  });
+  const asked = await hostOptions(args, given.positionals[0] ?? args.text('join'), terminal, log);
+  const plan = planData({
+    options: asked,
+    args,
+    previous: unit === undefined ? undefined : previous,
+    stored,
+  });
+  const inUse = plan === 'replace-if-unused' ? await whyInUse(dataDirectory, terminal) : undefined;
+  if (inUse !== undefined) {
+    const { cluster, name } = stored.membership!;
+    throw refused(
+      `The token is for another cluster than ${cluster}, which this peer belongs to, and ${inUse}. ` +
+        `First run \`skein leave --peer ${name}\`, or for its last peer: ${START_OVER}. ` +
+        'To federate both clusters instead, use `skein zones join`.',
+    );
+  }
+  const options = await withRestoration({ ...invocation, args }, asked);
+  return { options, args, isService: unit !== undefined, stored, replacesData: plan !== 'keep' };
+}
+
+async function prepareMachine(installation: Installation, terminal: Terminal): Promise<void> {
+  const { options, isService, stored, replacesData } = installation;
+  // It throws if a port is taken, before anything is installed. A service has its ports itself.
+  if (!isService) await inspectMachine(options);
+  if (options.isWitness !== true && stored.membership?.isWitness !== true) {
+    await setUpNode(options, replacesData ? NO_PEER : stored, terminal);
+    if (options.staticPods === undefined) mkdirSync(STATIC_PODS, { recursive: true });
+  }
+  if (isService) return;
+  for (const finding of await inspectMachine(options)) terminal.out(findingLine(finding));
+}
+
+/** The pods and the proxy of a peer whose data is replaced or was deleted would hold their ports for ever. */
+async function removeFormerPeer({ options, stored, replacesData }: Installation): Promise<void> {
+  const { dataDirectory, log } = options;
+  const { peer } = readRecord();
+  const isDeleted = peer?.dataDirectory === dataDirectory && stored.id === undefined;
+  const former = replacesData ? stored.id : isDeleted ? peer.id : undefined;
+  if (former === undefined) return;
+  await removePeerWork([former], { dataDirectory, socket: stored.choice?.socket, log });
+}
+
+export async function install(invocation: Invocation): Promise<void> {
+  const { terminal } = invocation;
+  const installation = await checkRequest(invocation);
+  const { options, args, isService, stored, replacesData } = installation;
+  const { dataDirectory } = options;
+  await prepareMachine(installation, terminal);
+  const flags = lastingFlags(args, terminal.directory, dataDirectory);
+  const whileStopped = (): Promise<void> => removeFormerPeer(installation);
+  const { ready, aside } = await changeService({ options, flags, replacesData, whileStopped });
+
+  const { id, membership } = await readStoredPeer(dataDirectory);
+  if (id !== undefined) updateRecord({ peer: { id, dataDirectory } });
+  if (aside !== undefined) terminal.out(`The data of the previous peer is now in ${aside}\n`);
+  if (ready === undefined || membership === undefined) {
+    terminal.out(
+      `Skein is a service now. It is not ready yet, and goes on trying.\n${HOW_TO_LOOK}`,
+    );
+    return;
+  }
+  terminal.out(
+    isService
+      ? `Skein was a service here already, and runs this version now: skein up ${commandText(flags)}\n`
+      : `Skein is a service now, and starts with this machine: ${ready}\n`,
+  );
+  if (
+    membership.isWitness !== true &&
+    !(await probeNode(membership.name, dataDirectory, invocation))
+  ) {
+    terminal.out(
+      'Pods do not work on this machine yet. Fix that, then run `skein doctor --probe`.\n',
+    );
+  }
+  const { file, passphrase } = options.restore ?? {};
+  if (passphrase !== undefined && existsSync(`${file}.volumes`)) {
+    await fillClaims({ file: file!, passphrase }, dataDirectory, invocation);
+  }
+  terminal.out(HOW_TO_LOOK);
+  const isNewPeer = stored.state === 'new' || replacesData;
+  if (isNewPeer && membership.isFounder) await printJoinCommand(ready, dataDirectory, terminal);
+}
+
+async function printJoinCommand(
+  ready: string,
+  dataDirectory: string,
+  terminal: Terminal,
+): Promise<void> {
+  const address = /\bmesh=(\S+)/.exec(ready)![1]!.replace(/:7460$/, '');
+  const token = await createJoinToken(dataDirectory, terminal);
+  terminal.out(
+    'To add a machine whose root also administers this cluster, run this there within an hour:\n' +
+      `  ./skein install ${address} --token ${token}\n` +
+      '`skein token create` prints other tokens.\n',
+  );
+}

@@ -1,0 +1,32 @@
+// Finds the programs of this machine, and asks them for their version.
+
+import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+
+const SYSTEM_DIRECTORIES = [
+  '/usr/local/sbin',
+  '/usr/local/bin',
+  '/usr/sbin',
+  '/usr/bin',
+  '/sbin',
+  '/bin',
+];
+const CNI_DIRECTORIES = ['/opt/cni/bin', '/usr/lib/cni', '/usr/libexec/cni'];
+const VERSION_TIMEOUT_MS = 10_000;
+
+/** Its path, looked up as a service would: root's own PATH does not count. An absolute path stands for itself. */
+export const findProgram = (name: string): string | undefined =>
+  (name.startsWith('/') ? ['/'] : [...SYSTEM_DIRECTORIES, ...CNI_DIRECTORIES])
+    .map((directory) => join(directory, name))
+    .find((path) => existsSync(path));
+
+/** The first version number that the program prints for this flag; undefined if it prints none. */
+export async function versionOf(path: string, flag: string): Promise<string | undefined> {
+  const printed = await promisify(execFile)(path, [flag], { timeout: VERSION_TIMEOUT_MS }).then(
+    ({ stdout }) => stdout,
+    () => '',
+  );
+  return /\d+\.\d+(\.\d+)?/.exec(printed)?.[0];
+}

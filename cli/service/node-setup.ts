@@ -1,0 +1,92 @@
+// Prepares a machine for pods: installs the packages, and sees to a container engine that works.
+
+import { setTimeout as delay } from 'node:timers/promises';
+import { findEngine, PRIVATE_ENGINE_SOCKET } from '../../actors/index.ts';
+import type { HostOptions, StoredPeer } from '../../actors/index.ts';
+import { asFailure } from '../failure.ts';
+import type { Terminal } from '../terminal.ts';
+import { readRecord, updateRecord } from './installation-record.ts';
+import { findProgram } from './machine-programs.ts';
+import { CONTAINER_PACKAGES, ENGINE_PACKAGE, PROXY_PACKAGE } from './needed-packages.ts';
+import { providePackages } from './packages.ts';
+import { PRIVATE_ENGINE_UNIT, startPrivateEngine } from './private-engine.ts';
+import { systemctl } from './systemd.ts';
+
+/** containerd tells systemd that it is ready shortly before its CRI plugin is. */
+const ENGINE_START_TIMEOUT_MS = 10_000;
+const ENGINE_RETRY_MS = 250;
+
+type EngineSearch = ReturnType<typeof findEngine>;
+
+/** An existing peer keeps its driver unless a flag names another. */
+function needsEngine({ drivers, criSocket }: HostOptions, { choice }: StoredPeer): boolean {
+  if (drivers !== undefined) return drivers.includes('cri');
+  if (criSocket !== undefined || choice === undefined) return true;
+  return choice.drivers.includes('cri') || choice.awaitsEngine === true;
+}
+
+/** Reports what it cannot set up, and goes on: a peer without an engine still votes and serves the API. */
+export async function setUpNode(
+  options: HostOptions,
+  stored: StoredPeer,
+  terminal: Terminal,
+): Promise<void> {
+  const socket = options.criSocket ?? stored.choice?.socket;
+  const wantsEngine = needsEngine(options, stored);
+  const mayStartEngine = socket === undefined || socket === PRIVATE_ENGINE_SOCKET;
+  const needsContainerd =
+    mayStartEngine && findProgram('crio') === undefined && !(await findEngine()).ok;
+  const installed = await providePackages(
+    [
+      ...(wantsEngine && needsContainerd ? [ENGINE_PACKAGE] : []),
+      ...(wantsEngine ? CONTAINER_PACKAGES : []),
+      PROXY_PACKAGE,
+    ],
+    terminal,
+  );
+  updateRecord({ packages: [...new Set([...readRecord().packages, ...installed])] });
+  // Debian starts the package's own service, which Skein does not use.
+  if (installed.includes(PROXY_PACKAGE.name)) await trySystemctl('disable', '--now', 'haproxy');
+  if (!wantsEngine) return;
+
+  const sockets = socket === undefined ? undefined : [socket];
+  // dnf starts no services.
+  const unit = installed.includes(ENGINE_PACKAGE.name)
+    ? 'containerd'
+    : findProgram('crio') && 'crio';
+  let found = await findEngine(sockets);
+  if (!found.ok && mayStartEngine && unit && (await trySystemctl('enable', '--now', unit))) {
+    found = await untilEngineAnswers(sockets);
+  }
+  const containerd = findProgram('containerd');
+  if (!found.ok && mayStartEngine && containerd !== undefined) {
+    terminal.out(
+      `Starting ${PRIVATE_ENGINE_UNIT}, because the machine's own containerd does not run pods\n`,
+    );
+    await startPrivateEngine(containerd).catch((error: unknown) =>
+      terminal.out(`${asFailure(error).message}\n`),
+    );
+    found = await untilEngineAnswers([PRIVATE_ENGINE_SOCKET]);
+  }
+  terminal.out(
+    found.ok
+      ? `Container engine: ${found.value.name} at ${found.value.socket}\n`
+      : `No container engine works here, so this node cannot run images: ${found.error.message}. ` +
+          'Fix that, then run `skein install` again.\n',
+  );
+}
+
+const trySystemctl = (...words: readonly string[]): Promise<boolean> =>
+  systemctl(...words).then(
+    () => true,
+    () => false,
+  );
+
+async function untilEngineAnswers(sockets: readonly string[] | undefined): EngineSearch {
+  const deadlineMs = performance.now() + ENGINE_START_TIMEOUT_MS;
+  for (;;) {
+    const found = await findEngine(sockets);
+    if (found.ok || performance.now() > deadlineMs) return found;
+    await delay(ENGINE_RETRY_MS);
+  }
+}

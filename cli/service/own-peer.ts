@@ -1,0 +1,87 @@
+// What `skein install` asks of the peer of this machine, whatever KUBECONFIG says.
+
+import { join } from 'node:path';
+import { parseArguments } from '../arguments.ts';
+import type { Invocation } from '../command.ts';
+import { doctorCommand } from '../commands/doctor.ts';
+import { asFailure, EXIT } from '../failure.ts';
+import { openSession } from '../session.ts';
+import type { Session } from '../session.ts';
+import type { Terminal } from '../terminal.ts';
+import { fillPendingClaims } from '../volumes/pending-claims.ts';
+import type { ApiList } from '../watch.ts';
+
+/** Short, because the token is printed unasked and may end up in a log. */
+const TOKEN_TTL_SECONDS = 3_600;
+
+async function withSession<T>(
+  dataDirectory: string,
+  terminal: Terminal,
+  use: (session: Session) => Promise<T>,
+): Promise<T> {
+  const kubeconfig = join(dataDirectory, 'kubeconfig');
+  const text = (name: string): string | undefined =>
+    name === 'kubeconfig' ? kubeconfig : undefined;
+  const session = await openSession({ text }, terminal);
+  try {
+    return await use(session);
+  } finally {
+    session.close();
+  }
+}
+
+/** Why the peer's cluster must not be given up; undefined if it has no other peer or zone, no pod and no claim. */
+export const whyInUse = (dataDirectory: string, terminal: Terminal): Promise<string | undefined> =>
+  withSession(dataDirectory, terminal, async ({ client }) => {
+    const lists = [
+      { path: '/apis/skein.dev/v1/peers', own: 1, reason: 'it has other peers' },
+      { path: '/apis/skein.dev/v1/zones', own: 1, reason: 'it is federated with other zones' },
+      { path: '/api/v1/pods', own: 0, reason: 'it has pods' },
+      { path: '/api/v1/persistentvolumes', own: 0, reason: 'it has volumes' },
+    ];
+    for (const { path, own, reason } of lists) {
+      if ((await client.json<ApiList>({ path })).items.length > own) return reason;
+    }
+    return undefined;
+  }).catch((error: unknown) => `it cannot be asked what it runs (${asFailure(error).message})`);
+
+export const createJoinToken = (dataDirectory: string, terminal: Terminal): Promise<string> =>
+  withSession(dataDirectory, terminal, async ({ client }) => {
+    const spec = { admin: true, ttlSeconds: TOKEN_TTL_SECONDS };
+    const { status } = await client.json<{ readonly status: { readonly token: string } }>({
+      method: 'POST',
+      path: '/apis/skein.dev/v1/jointokens',
+      body: { apiVersion: 'skein.dev/v1', kind: 'JoinToken', spec },
+    });
+    return status.token;
+  });
+
+/** Runs `skein doctor --probe` for one node, which prints its result. Resolves with whether it has passed. */
+export const probeNode = (
+  node: string,
+  dataDirectory: string,
+  invocation: Invocation,
+): Promise<boolean> =>
+  withSession(dataDirectory, invocation.terminal, async (session) => {
+    const args = parseArguments(doctorCommand, ['--probe', `--node=${node}`]);
+    const doctor = {
+      ...invocation,
+      command: doctorCommand,
+      args,
+      session: () => Promise.resolve(session),
+    };
+    return ((await doctorCommand.run(doctor)) ?? EXIT.done) === EXIT.done;
+  }).catch((error: unknown) => {
+    invocation.terminal.out(`The probe could not run: ${asFailure(error).message}\n`);
+    return false;
+  });
+
+/** Gives the claims of a restored cluster their data. A claim that cannot be filled yet is reported, and keeps waiting. */
+export const fillClaims = (
+  { file, passphrase }: { readonly file: string; readonly passphrase: string },
+  dataDirectory: string,
+  invocation: Invocation,
+): Promise<number> =>
+  withSession(dataDirectory, invocation.terminal, (session) =>
+    fillPendingClaims({ ...invocation, session: () => Promise.resolve(session) }, file, passphrase),
+  );

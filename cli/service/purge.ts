@@ -1,0 +1,137 @@
+// `skein uninstall --purge`: removes all that Skein has put on this machine, except the distribution's packages.
+
+import { existsSync, lstatSync, readdirSync, readFileSync, rmdirSync, rmSync } from 'node:fs';
+import { dirname } from 'node:path';
+import {
+  peersOnMachine,
+  readStoredPeer,
+  removeDirectory,
+  removeEngineImages,
+  removePeerWork,
+  removeVolumes,
+} from '../../actors/index.ts';
+import { createStreamLogger, createSystemClock } from '../../runtime/index.ts';
+import type { Invocation } from '../command.ts';
+import { confirm } from '../confirmation.ts';
+import { refused, wrongUsage } from '../failure.ts';
+import { defaultDataDirectory } from '../kubeconfig.ts';
+import { ownPaths } from './data-directory.ts';
+import { CONFIGURATION_DIRECTORY, readRecord } from './installation-record.ts';
+import { ENGINE_PACKAGE } from './needed-packages.ts';
+import { hasPrivateEngine, PRIVATE_ENGINE_UNIT, removePrivateEngine } from './private-engine.ts';
+import { DEVICE_DRIVERS } from './service-flags.ts';
+import { PROGRAM } from './service-program.ts';
+import { readUnit, removeUnit, systemctl, UNIT } from './systemd.ts';
+
+/** These hold only what running peers and their pods need. */
+const RUNTIME_DIRECTORIES = ['/run/skein', '/dev/shm/skein', '/var/tmp/skein'];
+/** The arguments of a peer, as /proc has them. */
+const PEER_COMMAND = /(^|\/)skein(\.js|-linux-\w+)?\0(up|join)\0/;
+
+/** A peer in a terminal or of `npm start` would lose its pods, and make its network again. */
+function otherPeerPid(servicePid: string): string | undefined {
+  const isPeer = (pid: string): boolean => {
+    try {
+      return (
+        PEER_COMMAND.test(readFileSync(`/proc/${pid}/cmdline`, 'utf8')) &&
+        lstatSync(`/proc/${pid}`).uid === 0
+      );
+    } catch {
+      // It has ended, or is no process.
+      return false;
+    }
+  };
+  return readdirSync('/proc').find((pid) => pid !== servicePid && isPeer(pid));
+}
+
+/** Removes a directory that holds nothing but directories and sockets, as drivers of devices leave them. */
+function removeIfUnused(directory: string): void {
+  if (!existsSync(directory)) return;
+  const entries = readdirSync(directory, { recursive: true, withFileTypes: true });
+  const isUnused = entries.every((entry) => entry.isDirectory() || entry.isSocket());
+  if (isUnused) rmSync(directory, { recursive: true });
+}
+
+function removeIfEmpty(directory: string): void {
+  try {
+    rmdirSync(directory);
+  } catch {
+    // It is missing, a mount point, or holds files of others.
+  }
+}
+
+/** `named` is the data directory in the unit, if there is one. */
+export async function purge(
+  { args, terminal }: Invocation,
+  named: string | undefined,
+): Promise<void> {
+  const record = readRecord();
+  const dataDirectory = named ?? record.peer?.dataDirectory ?? defaultDataDirectory(terminal);
+  // Damaged data is a common reason to start over.
+  const stored = await readStoredPeer(dataDirectory).catch(() => undefined);
+  const other = otherPeerPid(
+    (await systemctl('show', '--property=MainPID', '--value', UNIT)).trim(),
+  );
+  if (other !== undefined) {
+    throw refused(`A peer that is not the service runs here as process ${other}: stop it first.`);
+  }
+  const member = stored?.state === 'member' ? stored.membership : undefined;
+  if (args.isSet('yes') !== true) {
+    if (!terminal.isInteractive) {
+      throw wrongUsage(
+        'Nobody is here to confirm that all pods and data are deleted: add --yes.',
+        'uninstall',
+      );
+    }
+    const leave =
+      member && `If its cluster goes on, run \`skein leave --peer ${member.name}\` first.\n`;
+    await confirm(
+      terminal,
+      `This deletes all pods of Skein on this machine, the data of their volumes, ${dataDirectory} and ${CONFIGURATION_DIRECTORY}.\n` +
+        `${leave ?? ''}Type yes to go on: `,
+    );
+  }
+
+  const log = createStreamLogger({
+    stream: terminal.errStream,
+    clock: createSystemClock(),
+    level: 'warn',
+  });
+  const scope = { dataDirectory, socket: stored?.choice?.socket, log };
+  if (hasPrivateEngine()) await systemctl('start', PRIVATE_ENGINE_UNIT).catch(() => undefined);
+  const own = [...new Set([stored?.id, record.peer?.id])].filter((id) => id !== undefined);
+  const peers = [...new Set([...own, ...(await peersOnMachine(scope))])];
+  if (readUnit() !== undefined) await systemctl('disable', '--now', UNIT);
+  await removePeerWork(peers, scope);
+  // Such as a proxy that still has open connections.
+  await systemctl('kill', '--signal=KILL', UNIT).catch(() => undefined);
+  await removeVolumes(own, scope);
+  if (record.packages.includes(ENGINE_PACKAGE.name) && scope.socket !== undefined) {
+    await removeEngineImages(scope.socket);
+  }
+  await removePrivateEngine();
+  for (const path of [...ownPaths(dataDirectory), ...RUNTIME_DIRECTORIES])
+    await removeDirectory(path);
+  for (const directory of [dataDirectory, '/var/lib/skein-volumes']) removeIfEmpty(directory);
+  removeIfUnused(dirname(DEVICE_DRIVERS));
+  // These go last, so that the command can be repeated after a failure.
+  await removeUnit(UNIT);
+  await removeDirectory(CONFIGURATION_DIRECTORY);
+  // A link there is npm's.
+  if (lstatSync(PROGRAM, { throwIfNoEntry: false })?.isFile() === true) rmSync(PROGRAM);
+
+  terminal.out('Skein is removed from this machine.\n');
+  if (existsSync(dataDirectory)) {
+    terminal.out(`${dataDirectory} stays, because it is a mount point or holds other files.\n`);
+  }
+  if (record.packages.length > 0) {
+    terminal.out(
+      `The packages that it installed stay, because other programs may use them by now: ${record.packages.join(' ')}\n`,
+    );
+  }
+  if (member !== undefined) {
+    terminal.out(
+      `If its cluster goes on, run \`skein peers remove ${member.name}\` on another machine.\n`,
+    );
+  }
+}

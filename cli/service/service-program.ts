@@ -1,0 +1,40 @@
+// The program that the service runs: this one, at a place that stays.
+
+import {
+  chmodSync,
+  copyFileSync,
+  existsSync,
+  linkSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+} from 'node:fs';
+import { isSea } from 'node:sea';
+
+/** Where a single executable is put, so that it is on everybody's PATH. */
+export const PROGRAM = '/usr/local/bin/skein';
+
+export interface PlacedProgram {
+  readonly command: readonly string[];
+  /** Forgets the program that was there before. */
+  readonly commit: () => void;
+  readonly rollBack: () => void;
+}
+
+/** A single executable is copied; it replaces the one of an earlier version even while that runs. */
+export function placeProgram(): PlacedProgram {
+  if (!isSea() || process.execPath === PROGRAM) {
+    const command = isSea() ? [PROGRAM] : [process.execPath, realpathSync(process.argv[1]!)];
+    return { command, commit: () => undefined, rollBack: () => undefined };
+  }
+  const [fresh, previous] = [`${PROGRAM}.new`, `${PROGRAM}.previous`];
+  const hadOne = existsSync(PROGRAM);
+  const commit = (): void => rmSync(previous, { force: true });
+  copyFileSync(process.execPath, fresh);
+  chmodSync(fresh, 0o755);
+  commit();
+  if (hadOne) linkSync(PROGRAM, previous);
+  renameSync(fresh, PROGRAM);
+  const rollBack = (): void => (hadOne ? renameSync(previous, PROGRAM) : rmSync(PROGRAM));
+  return { command: [PROGRAM], commit, rollBack };
+}
