@@ -11,6 +11,7 @@ const TURNS = {
   releases: 19_993,
   go: 19_994,
   packaging: 19_995,
+  acceptance: 19_996,
 } as const;
 
 type End = () => void;

@@ -1,0 +1,92 @@
+// Builds stand-ins for the public images that the tutorials name, from Debian's builds of the same programs.
+
+import { join } from 'node:path';
+import { createRegistry } from '../containerd/image-registry.ts';
+import { somePorts } from '../some-ports.ts';
+import { cachedDirectory } from './cached-directory.ts';
+import { shell } from './shell.ts';
+
+const POSTGRES = '/usr/lib/postgresql/15';
+
+interface Recipe {
+  /** Copied with their shared libraries. */
+  readonly programs?: readonly string[];
+  /** Runs in the image's root directory. */
+  readonly setUp?: string;
+  /** Flags of `umoci config`. */
+  readonly config: string;
+}
+
+/** As the official image does: needs a password, creates the database once, and runs as its own user. */
+const POSTGRES_ENTRYPOINT = `#!/bin/sh -e
+: "\${POSTGRES_PASSWORD:?}"
+mkdir -p "$PGDATA"; chown postgres "$PGDATA"; chmod 700 "$PGDATA"
+if [ ! -s "$PGDATA/PG_VERSION" ]; then
+  echo "$POSTGRES_PASSWORD" > /tmp/password
+  su postgres -c "${POSTGRES}/bin/initdb --auth=trust --pwfile=/tmp/password"
+  echo 'host all all all scram-sha-256' >> "$PGDATA/pg_hba.conf"
+fi
+exec su postgres -c "exec ${POSTGRES}/bin/postgres -c listen_addresses='*' -c jit=off"`;
+
+const NGINX_CONFIGURATION = `daemon off; pid /tmp/nginx.pid; error_log stderr; user nobody nogroup;
+events {}
+http { access_log off; server { listen 80; root /www; } }`;
+
+const RECIPES: Readonly<Record<string, Recipe>> = {
+  // The sandbox image of Debian's containerd.
+  'pause:3.6': { config: '--config.cmd=sleep --config.cmd=2147483647' },
+  'library/nginx:latest': {
+    programs: ['/usr/sbin/nginx'],
+    setUp: `mkdir -p etc/nginx var/lib/nginx var/log/nginx www
+      echo '<title>Welcome to nginx!</title>' > www/index.html
+      echo "$NGINX_CONFIGURATION" > etc/nginx/nginx.conf`,
+    config: '--config.cmd=nginx --config.stopsignal=SIGQUIT',
+  },
+  'library/postgres:15': {
+    programs: ['postgres', 'initdb', 'psql', 'pg_isready'].map((name) => `${POSTGRES}/bin/${name}`),
+    setUp: `cp -rL --parents /usr/share/postgresql /usr/share/zoneinfo/UTC \\
+        ${POSTGRES}/lib/plpgsql.so ${POSTGRES}/lib/dict_snowball.so .
+      mkdir -p var/run; mkdir -m 1777 var/run/postgresql
+      echo "$POSTGRES_ENTRYPOINT" > bin/entrypoint; chmod +x bin/entrypoint`,
+    config:
+      '--config.cmd=entrypoint --config.env=PGDATA=/var/lib/postgresql/data --config.stopsignal=SIGINT',
+  },
+};
+
+const buildScript = ({ programs = [], setUp = '', config }: Recipe): string => String.raw`
+mkdir -p root/bin root/etc; mkdir -m 1777 root/tmp; cd root
+cp /usr/bin/busybox bin/
+for applet in $(busybox --list); do [ -e "bin/$applet" ] || ln -s busybox "bin/$applet"; done
+printf '%s\n' root:x:0:0::/:/bin/sh postgres:x:999:999::/tmp:/bin/sh nobody:x:65534:65534::/:/bin/sh > etc/passwd
+printf '%s\n' root:x:0: postgres:x:999: nogroup:x:65534: > etc/group
+for program in ${programs.join(' ')}; do
+  cp -L --parents "$program" $(ldd "$program" | grep -o '/[^ ]*') .
+done
+${setUp}
+cd ..
+umoci init --layout layout; umoci new --image layout:image
+umoci insert --image layout:image root /
+umoci config --image layout:image --config.env=PATH=/bin:/usr/sbin:${POSTGRES}/bin ${config}
+skopeo copy --quiet --dest-tls-verify=false oci:layout:image "docker://$TARGET"
+rm -r root layout`;
+
+/** The storage directory of a registry that has them all. */
+export async function hubImages(): Promise<string> {
+  const files = { POSTGRES_ENTRYPOINT, NGINX_CONFIGURATION };
+  const scripts = Object.entries(RECIPES).map(([name, one]) => [name, buildScript(one)] as const);
+  const home = await cachedDirectory('images', [scripts, files], async (directory) => {
+    const [port] = await somePorts(1);
+    const storage = join(directory, 'storage');
+    const registry = createRegistry({ port: port!, storage, directory, isReadOnly: false });
+    await registry.start();
+    try {
+      for (const [name, script] of scripts) {
+        const env = { ...files, TARGET: `127.0.0.1:${port}/${name}` };
+        await shell(script, { cwd: directory, env });
+      }
+    } finally {
+      await registry.kill();
+    }
+  });
+  return join(home, 'storage');
+}

@@ -1,0 +1,114 @@
+// A test machine: a minimal Debian that boots systemd in namespaces of its own, with one network interface.
+
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { basename, join, resolve } from 'node:path';
+import { eventually } from '../e2e/small-zone.ts';
+import { createCgroup, removeCgroup } from './machine-cgroup.ts';
+import { shell, tryShell } from './shell.ts';
+import type { CommandResult } from './shell.ts';
+
+const BOOT = resolve('tests/acceptance/boot.sh');
+const NAMESPACES = ['--mount', '--pid', '--uts', '--ipc', '--net', '--cgroup'];
+const ENVIRONMENT = [
+  'HOME=/root',
+  'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
+];
+
+export interface MachinePlan {
+  readonly name: string;
+  readonly directory: string;
+  /** Fills the root directory with a new installation. */
+  readonly installSystem: (root: string) => Promise<void>;
+  /** Connects the network namespace of this process. */
+  readonly plugIn: (pid: number) => Promise<void>;
+}
+
+export interface Machine {
+  /** Its root directory, as the test sees it. */
+  readonly root: string;
+  /** Runs a script as root in /root. */
+  readonly tryRun: (script: string) => Promise<CommandResult>;
+  /** The same, and fails the test unless the script succeeds. */
+  readonly run: (script: string) => Promise<string>;
+  /** Runs a script with the test's own programs in the machine's network, for what the machine lacks. */
+  readonly runInNetwork: (script: string) => Promise<string>;
+  readonly boot: () => Promise<void>;
+  /** Cuts the power. */
+  readonly powerOff: () => Promise<void>;
+  /** Cuts the power, and boots a new installation on an empty disk. */
+  readonly reinstall: () => Promise<void>;
+}
+
+interface Running {
+  /** Of systemd, in the test's process namespace. */
+  readonly pid: number;
+  readonly stop: () => Promise<void>;
+}
+
+async function start({ name, directory }: MachinePlan, root: string): Promise<Running> {
+  const cgroup = createCgroup(`${basename(directory)}-${name}`);
+  const enter = cgroup.map((one) => `echo $$ > ${one}/cgroup.procs`).join('; ');
+  const words = [...NAMESPACES, '--fork', '--kill-child', 'sh', BOOT, root];
+  // The machine ends with the test's process, however that ends.
+  const script = `${enter}; exec setpriv --pdeathsig KILL unshare "$@"`;
+  const parent = spawn('sh', ['-ec', script, 'sh', ...words], {
+    stdio: ['ignore', 'ignore', 'inherit'],
+  });
+  const exited = once(parent, 'exit');
+  const children = `/proc/${parent.pid}/task/${parent.pid}/children`;
+  const pid = await eventually(
+    () => Promise.resolve(Number(readFileSync(children, 'utf8'))),
+    (child) => child > 0 && readFileSync(`/proc/${child}/comm`, 'utf8') === 'systemd\n',
+  );
+  const stop = async (): Promise<void> => {
+    parent.kill('SIGKILL');
+    await exited;
+    await removeCgroup(cgroup);
+  };
+  return { pid, stop };
+}
+
+/** The machine is off, and its disk is empty until `reinstall`. */
+export function createMachine(plan: MachinePlan): Machine {
+  const root = join(plan.directory, plan.name);
+  let running: Running | undefined;
+  const enter = (...namespaces: readonly string[]): readonly string[] => {
+    if (running === undefined) throw new Error(`the machine ${plan.name} is off`);
+    return ['nsenter', `--target=${running.pid}`, ...namespaces];
+  };
+  const inside = (): readonly string[] => [
+    ...enter(...NAMESPACES),
+    'env',
+    '--ignore-environment',
+    '--chdir=/root',
+    ...ENVIRONMENT,
+  ];
+  const machine: Machine = {
+    root,
+    tryRun: (script) => tryShell(script, { inside: inside() }),
+    run: (script) => shell(script, { inside: inside() }),
+    runInNetwork: (script) => shell(script, { inside: enter('--net') }),
+    boot: async () => {
+      running = await start(plan, root);
+      await plan.plugIn(running.pid);
+      await eventually(
+        () => machine.tryRun('systemctl is-system-running --wait'),
+        ({ output }) => /^(running|degraded)$/m.test(output),
+      );
+    },
+    powerOff: async () => {
+      const stopped = running?.stop();
+      running = undefined;
+      await stopped;
+    },
+    reinstall: async () => {
+      await machine.powerOff();
+      await shell('rm -rf "$ROOT"', { env: { ROOT: root } });
+      await plan.installSystem(root);
+      await machine.boot();
+    },
+  };
+  return machine;
+}

@@ -1,0 +1,34 @@
+// Gives the tests of a suite a site with this checkout's release on its machines.
+
+import { currentArchive } from '../e2e/released-build.ts';
+import { needsLinux, needsRoot } from '../skip-because.ts';
+import { startSite } from './site.ts';
+import type { Site } from './site.ts';
+
+/** The first suite also builds the Debian image and the release. */
+const SUITE_TIMEOUT_MS = 20 * 60_000;
+const JOURNAL_LINES_LIMIT = 25;
+
+/** Call it inside `describe`. After a failed test, it prints the end of each peer's log. */
+export function useSite(
+  suite: Mocha.Suite,
+  names: readonly string[],
+  moreFiles: () => Promise<readonly string[]> = () => Promise.resolve([]),
+): () => Site {
+  let site: Site | undefined;
+  suite.timeout(SUITE_TIMEOUT_MS);
+  before(async function () {
+    needsLinux(this);
+    needsRoot(this);
+    site = await startSite(names, [await currentArchive(), ...(await moreFiles())]);
+  });
+  afterEach(async function () {
+    if (this.currentTest?.state !== 'failed') return;
+    for (const name of names) {
+      const journal = `journalctl --directory=${site!.machine(name).root}/var/log/journal -u skein -o cat | grep -v 'duty taken' | tail -n ${JOURNAL_LINES_LIMIT}`;
+      process.stdout.write(`--- ${name}\n${(await site!.onLaptop(journal)).output}`);
+    }
+  });
+  after(() => site?.close());
+  return () => site!;
+}
