@@ -21,6 +21,7 @@ export {
   FIRST_LEVEL,
   levelKey,
   levelOf,
+  levelWith,
   LEVELS,
   NEWEST_LEVEL,
   raiseLevel,

@@ -120,6 +120,7 @@ export const adapters: readonly string[] = [
   'actors/peer/host/host-logs.ts',
   'actors/peer/host/host-machine.ts',
   'actors/peer/host/host-metrics.ts',
+  'actors/peer/host/host-probe.ts',
   'actors/peer/host/host-proxy.ts',
   'actors/peer/host/host-volumes.ts',
 ];

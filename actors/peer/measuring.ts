@@ -23,7 +23,8 @@ import type { ContainerDriver } from '../node/containers/driver/container-driver
 import type { PeerOptions } from './peer-options.ts';
 import type { OpenedParts, Work } from './peer-parts.ts';
 import type { MetricsPorts, PeerPorts } from './peer-ports.ts';
-import { heldBy } from './peer-work.ts';
+import { allocated, allocationKey, readAllocation } from '../objects/allocation.ts';
+import type { StoreView } from '../../consensus/index.ts';
 import { supervision } from './supervision.ts';
 
 export interface Measuring {
@@ -180,4 +181,12 @@ async function podPlaces(driver: ContainerDriver): Promise<ReadonlyMap<string, P
         },
       ]),
   );
+}
+
+/** The sum of what the pods on a node have reserved. */
+function heldBy(records: Pick<StoreView, 'get'>, node: string) {
+  const { cpuMillis, memoryBytes, pods } = allocated(
+    readAllocation(records.get(allocationKey(node))),
+  );
+  return { cpuMillis, memoryBytes, pods };
 }

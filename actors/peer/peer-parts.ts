@@ -21,6 +21,7 @@ import type { WorkingPodNetwork } from '../node/routing/pods/open-pod-network.ts
 import type { Objects } from '../objects/objects.ts';
 import type { CharterDesk } from '../objects/zones/charter.ts';
 import type { SecretKeyKeeping } from '../zone/admission/secret-key-keeping.ts';
+import type { NodeProbe } from './probe/probe-run.ts';
 
 /** The parts that exist as soon as the log is open. */
 export interface OpenedParts {
@@ -73,6 +74,8 @@ export interface Work extends KeptNode {
   readonly runningPods: RunningPods;
   /** Which pods may reach which, where this peer forwards. */
   readonly judge: PolicyJudge;
+  /** Undefined where no machine is real. */
+  readonly probe: NodeProbe | undefined;
   /** Undefined where pods are processes. */
   readonly podNetwork: WorkingPodNetwork | undefined;
 }

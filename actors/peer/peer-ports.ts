@@ -52,6 +52,7 @@ import type { TellReceiver } from '../zone/alerts/receivers/receiver.ts';
 import type { AcmeClient } from '../zone/ingress/acme/acme-client.ts';
 import type { BackupWork } from '../zone/backup/backup-actor.ts';
 import type { OpenedParts, PeerParts } from './peer-parts.ts';
+import type { ProbeMachine } from './probe/probe-machine.ts';
 
 export interface PeerPorts {
   readonly clock: Clock;
@@ -152,6 +153,8 @@ export interface PodPorts {
   readonly openLogs?: () => LogArchive;
   /** Manifests of pods that run here regardless of the zone. */
   readonly staticPods?: StaticPodSource;
+  /** For `skein doctor --probe`. Absent where no machine is real. */
+  readonly probe?: ProbeMachine;
   /** Absent if containers get no files except their volumes. */
   readonly files?: PodFiles;
 }

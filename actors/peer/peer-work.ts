@@ -4,7 +4,6 @@ import type { PeerOptions } from './peer-options.ts';
 import type { ApiPorts, PeerPorts } from './peer-ports.ts';
 import type { Work, OpenedParts } from './peer-parts.ts';
 import { speaks } from '../../consensus/index.ts';
-import type { StoreView } from '../../consensus/index.ts';
 import { clusterKey, nameKey, parseCluster, peersPrefix } from '../zone/admission/records.ts';
 import { publishedApis } from '../zone/admission/rotation/rotation.ts';
 import { frontProxyDuty } from '../zone/admission/front-proxy/front-proxy-actor.ts';
@@ -30,7 +29,6 @@ import { troubleWithPods } from '../objects/network/range-choice.ts';
 import { apiAddressOf, dnsAddressOf, networkOf } from '../objects/network/zone-network.ts';
 import type { PodStreams } from '../objects/pod-streams.ts';
 import type { AskService } from '../objects/services/service-client.ts';
-import { allocated, allocationKey, readAllocation } from '../objects/allocation.ts';
 import { controllerDuty } from '../zone/duties/controller-actor.ts';
 import { dutyActor } from '../zone/duties/duty-actor.ts';
 import type { DutyDefinition } from '../zone/duties/duty.ts';
@@ -62,6 +60,7 @@ import { createLateWriter } from './late-writes.ts';
 import { obeyPolicies } from './pod-policies.ts';
 import { joinPods, openPodNetwork, spawnPodNetwork } from './pod-network.ts';
 import { signersBy } from './pod-signers.ts';
+import { openProbe } from './probe/node-probe.ts';
 import { spawnRouting } from './routing-work.ts';
 import { supervision } from './supervision.ts';
 import { openBroughtVolumes } from './volume-bringers.ts';
@@ -200,6 +199,7 @@ export async function takeUpWork(
     streams,
     runningPods,
     judge,
+    probe: openProbe({ node: options.name, ...place, driver, judge }, ports, parts),
     podNetwork,
     ...node,
   };
@@ -237,7 +237,8 @@ export function spawnWork(
     system.spawn('price', priceActor, { name: node, objects, read: readPrice }, supervision);
   }
   const network = networkOf(store.view);
-  const { dns, files, staticPods } = ports.pods;
+  const { dns, files } = ports.pods;
+  const staticPods = work.probe?.pods.source ?? ports.pods.staticPods;
   const fence = system.spawn(
     'fence',
     fenceActor,
@@ -273,6 +274,7 @@ export function spawnWork(
     },
     supervision,
   );
+  work.probe?.pods.onChange(() => containers.tell({ type: 'read-statics' }));
   system.spawn(
     'local-provisioner',
     localProvisioner,
@@ -310,14 +312,6 @@ export function spawnWork(
   spawnArchive(node, parts, work);
   spawnRouting(options, ports, parts, work);
   spawnPodNetwork(options, parts, work);
-}
-
-/** The sum of what the pods on a node have reserved. */
-export function heldBy(records: Pick<StoreView, 'get'>, node: string) {
-  const { cpuMillis, memoryBytes, pods } = allocated(
-    readAllocation(records.get(allocationKey(node))),
-  );
-  return { cpuMillis, memoryBytes, pods };
 }
 
 /** All singleton duties of the zone. */

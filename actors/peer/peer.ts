@@ -383,6 +383,7 @@ function spawnActors(
     ...(await surveyPodNetwork(work?.podNetwork)),
     ...(await surveyLogs(work?.logs)),
     ...told.measuring.survey(),
+    lastProbe: await work?.probe?.lastResult(),
   });
   const source = { name, version, mesh, survey, extensions: told.extensions };
   system.spawn(doctorProtocol.path, doctorActor, source, supervision);

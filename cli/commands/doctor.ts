@@ -1,7 +1,9 @@
 // `skein doctor`: finds problems between the peers, each with its reason and what to do.
 
 import type { Command } from '../command.ts';
+import { agoText } from '../durations.ts';
 import { EXIT, wrongUsage } from '../failure.ts';
+import { probeText, requestProbe } from './doctor-probe.ts';
 import { formatValue, outputFormat } from '../output/object-output.ts';
 
 export interface Finding {
@@ -20,6 +22,8 @@ export interface Diagnosis {
     readonly slowestMs?: number;
     readonly findings: readonly Finding[];
     readonly omitted: number;
+    /** The last probe of each node, the newest first. */
+    readonly probes?: readonly { readonly passed: boolean; readonly ageSeconds: number }[];
   };
 }
 
@@ -33,6 +37,17 @@ const plural = (count: number, one: string): string => `${count} ${one}${count =
 export const findingLine = ({ severity, sentence, remedy }: Finding): string =>
   `${severity === 'fault' ? 'fault' : 'note '}  ${sentence}${remedy === undefined ? '' : ` -> ${remedy}`}\n`;
 
+function lastProbesText({ status: { probes = [] } }: Diagnosis): string {
+  if (probes.length === 0) return '';
+  const passed = probes.filter((probe) => probe.passed).length;
+  const ages = new Set(
+    [probes[0]!, probes.at(-1)!].map(({ ageSeconds }) =>
+      agoText(new Date(0).toISOString(), ageSeconds * 1_000),
+    ),
+  );
+  return `last probe: passed on ${passed} of ${plural(probes.length, 'node')}, ${[...ages].join(' to ')} ago\n`;
+}
+
 /** Formats a diagnosis for people. */
 export function diagnosisText({ status }: Diagnosis): string {
   const { answered, asked, direct, relayed, slowestMs, findings, omitted } = status;
@@ -42,7 +57,7 @@ export function diagnosisText({ status }: Diagnosis): string {
   const faults = findings.filter(({ severity }) => severity === 'fault').length + omitted;
   const verdict = faults === 0 ? 'healthy' : plural(faults, 'fault');
   const summary = `${answered} of ${plural(asked, 'peer')} answered, ${links}: ${verdict}\n`;
-  return `${findings.map(findingLine).join('')}${more}${summary}`;
+  return `${findings.map(findingLine).join('')}${more}${lastProbesText({ status })}${summary}`;
 }
 
 const isHealthy = ({ status }: Diagnosis): boolean =>
@@ -51,21 +66,33 @@ const isHealthy = ({ status }: Diagnosis): boolean =>
 export const doctorCommand: Command = {
   name: 'doctor',
   summary: 'Say what is wrong between the peers, and what to do',
-  usage: '',
-  flags: { output: { short: 'o', value: 'FORMAT', help: 'json or yaml' } },
+  usage: '[--probe [--node NAME]]',
+  flags: {
+    probe: { help: 'first run a real pod on up to ten nodes, and check its network' },
+    node: { value: 'NAME', help: 'with --probe: probe only this node, and examine nothing else' },
+    output: { short: 'o', value: 'FORMAT', help: 'json or yaml' },
+  },
   asksPeer: true,
-  examples: ['skein doctor', 'skein doctor -o json'],
+  examples: ['skein doctor', 'skein doctor --probe', 'skein doctor -o json'],
   run: async ({ args, terminal, session }) => {
     const format = outputFormat(args.text('output'), 'doctor');
     if (args.positionals.length > 0) {
       throw wrongUsage('`skein doctor` examines all peers: name none.', 'doctor');
     }
+    const [isProbing, node] = [args.isSet('probe') === true, args.text('node')];
+    if (node !== undefined && !isProbing) throw wrongUsage('--node needs --probe.', 'doctor');
     const { client } = await session();
+    const isValue = format === 'json' || format === 'yaml';
+    const probe = isProbing ? await requestProbe(client, node) : undefined;
+    if (probe !== undefined) {
+      terminal.out(isValue ? formatValue(probe, format) : probeText(probe));
+      if (!probe.status.passed) return EXIT.refused;
+      if (node !== undefined || isValue) return EXIT.done;
+    }
     const diagnosis = await client.json<Diagnosis>({
       path: DIAGNOSIS_PATH,
       timeoutMs: PATIENCE_MS,
     });
-    const isValue = format === 'json' || format === 'yaml';
     terminal.out(isValue ? formatValue(diagnosis, format) : diagnosisText(diagnosis));
     return isHealthy(diagnosis) ? EXIT.done : EXIT.refused;
   },

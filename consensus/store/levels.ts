@@ -35,6 +35,13 @@ export const LEVELS = [
       definitions: 'Users bring kinds of their own, webhooks, policies and API servers.',
     },
   },
+  {
+    level: 3,
+    commit: 'LEVEL3',
+    brings: {
+      'volume-schedules': 'Scheduled backups may include the data of volumes.',
+    },
+  },
 ] as const;
 
 type Brought<L> = L extends { readonly brings: infer B } ? keyof B : never;
@@ -56,13 +63,16 @@ export function levelOf(view: Records): number {
   return kv === undefined ? FIRST_LEVEL : Number(kv.value);
 }
 
-const levelWith = new Map<string, number>(
+const levels = new Map<string, number>(
   LEVELS.flatMap(({ level, brings }) => Object.keys(brings).map((name) => [name, level])),
 );
 
+/** The level that brings this. */
+export const levelWith = (novelty: Novelty): number => levels.get(novelty)!;
+
 /** Whether every peer of the zone knows this, now and from now on. */
 export const speaks = (view: Records, novelty: Novelty): boolean =>
-  levelOf(view) >= levelWith.get(novelty)!;
+  levelOf(view) >= levelWith(novelty);
 
 /** Raises the zone's level, unless it was changed meanwhile. The first release can apply this, too. */
 export const raiseLevel = (view: Records, level: number): Transaction => ({

@@ -246,7 +246,9 @@ describe('backups from the command line', () => {
     const pods = '/api/v1/namespaces/shop/pods';
     for (;;) {
       const { items } = (await api.fixture.json('GET', pods)) as { readonly items: Pod[] };
-      const holder = items.find(({ metadata }) => metadata?.name?.startsWith('skein-holds-'));
+      const holder = items.find(
+        ({ metadata }) => metadata?.name?.startsWith('skein-holds-') && !metadata.deletionTimestamp,
+      );
       if (holder !== undefined) {
         await api.fixture.json('DELETE', `${pods}/${holder.metadata?.name}`);
         return holder;

@@ -78,6 +78,9 @@ export function authorizeNode(
     case 'skein.dev/leaves':
       // The peer that is asked lets nobody but itself leave.
       return own(verb === 'create', 'a node may only take itself out of the zone');
+    case 'skein.dev/probes':
+      // The peer that is asked probes no other node for it.
+      return own(verb === 'create', 'a node may only have itself probed');
     default:
       return undefined;
   }

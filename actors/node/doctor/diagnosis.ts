@@ -20,6 +20,7 @@ import { openFilesCheck } from './checks/open-files-check.ts';
 import { podNetworkCheck } from './checks/pod-network-check.ts';
 import { podWayCheck } from './checks/pod-way-check.ts';
 import { portCheck } from './checks/port-check.ts';
+import { probeCheck, sandboxCheck } from './checks/probe-check.ts';
 import { receiverCheck } from './checks/receiver-check.ts';
 import { roomCheck } from './checks/room-check.ts';
 import { silenceCheck } from './checks/silence-check.ts';
@@ -31,6 +32,7 @@ import { zoneCheck } from './checks/zone-check.ts';
 import type { Examination } from './examination.ts';
 import type { Check, Finding } from './finding.ts';
 import type { MachineSurvey } from './machine-survey.ts';
+import { hasPassed } from './probe-result.ts';
 
 /** Of one machine alone, so they can be made before it has a peer. */
 const machineChecks: readonly Check[] = [
@@ -51,6 +53,8 @@ const machineChecks: readonly Check[] = [
 const checks: readonly Check[] = [
   zoneCheck,
   silenceCheck,
+  probeCheck,
+  sandboxCheck,
   singleWriterCheck,
   copiesCheck,
   webhookCheck,
@@ -74,6 +78,12 @@ const checks: readonly Check[] = [
 /** The most findings; faults come first. */
 const FINDINGS_LIMIT = 500;
 
+interface LastProbe {
+  readonly node: string;
+  readonly passed: boolean;
+  readonly ageSeconds: number;
+}
+
 export interface Diagnosis {
   /** How many members answered, and how many were asked. */
   readonly answered: number;
@@ -85,6 +95,8 @@ export interface Diagnosis {
   readonly findings: readonly Finding[];
   /** The number of findings beyond the limit. */
   readonly omitted: number;
+  /** The last probe of each node that was probed, the newest first. Absent if none was. */
+  readonly probes?: readonly LastProbe[];
 }
 
 export function diagnose(examination: Examination): Diagnosis {
@@ -97,6 +109,14 @@ export function diagnose(examination: Examination): Diagnosis {
   const ends = (count: 'direct' | 'relayed'): number =>
     peers.reduce((sum, peer) => sum + peer[count], 0);
   const slowestMs = Math.max(0, ...peers.map((peer) => peer.slowestMs ?? 0));
+  const probes = peers
+    .flatMap(({ name: node, wallMs, machine }): readonly LastProbe[] => {
+      const result = machine?.lastProbe;
+      if (result === undefined) return [];
+      const ageSeconds = Math.max(0, Math.round((wallMs - result.atMs) / 1_000));
+      return [{ node, passed: hasPassed(result), ageSeconds }];
+    })
+    .sort((a, b) => a.ageSeconds - b.ageSeconds);
   return {
     answered: peers.length,
     asked: peers.length + silent.length,
@@ -106,6 +126,7 @@ export function diagnose(examination: Examination): Diagnosis {
     ...(slowestMs > 0 && { slowestMs: Math.round(slowestMs * 10) / 10 }),
     findings: ordered.slice(0, FINDINGS_LIMIT),
     omitted: Math.max(0, ordered.length - FINDINGS_LIMIT),
+    ...(probes.length > 0 && { probes }),
   };
 }
 

@@ -24,6 +24,8 @@ import { extensionServers } from './extension-servers.ts';
 import type { ExtensionServer } from './extension-servers.ts';
 import { readAccount } from './peer-account.ts';
 import type { PeerAccount } from './peer-account.ts';
+import { sandboxFailures } from './sandbox-failures.ts';
+import type { SandboxFailure } from './sandbox-failures.ts';
 
 /** The annotation of a Node that names its peer. */
 const PEER_ID = 'skein.dev/peer-id';
@@ -79,6 +81,7 @@ export interface Examination {
   readonly unreached?: readonly { readonly receiver: string; readonly why: string }[];
   /** What machines lack to keep copies of volumes, if any claim wants copies. */
   readonly unfit?: readonly UnfitNode[];
+  readonly sandboxFailures?: readonly SandboxFailure[];
   /** Pods that wait until a person confirms that they have ended. */
   readonly waiting: readonly {
     readonly pod: string;
@@ -179,6 +182,7 @@ export async function examine({
     lonely: lonelyClaims(view),
     unfit: unfitForCopies(view),
     unreached: unreached(view),
+    sandboxFailures: sandboxFailures(view),
   };
 }
 

@@ -1,14 +1,66 @@
-// Which ports a firewall keeps closed, as far as its rules say at a glance. Pure.
+// What a firewall refuses by default, judged by each chain's hook, its policy and its last rule. Pure.
 
-/** Input is refused by default: by the policy of a chain, or by its last rule, as firewalld does. */
-const REFUSES = [
-  /hook input [^}]*?policy drop/,
-  /^:INPUT DROP/m,
-  /chain filter_INPUT \{[^}]*\breject\b/,
-];
+/** A base chain of nftables, or INPUT or FORWARD of iptables. */
+export interface BaseChain {
+  /** As people find it: `inet filter forward`, or `FORWARD of iptables`. */
+  readonly name: string;
+  readonly hook: string;
+  readonly policyDrops: boolean;
+  readonly rules: readonly string[];
+  /** All of its table, with the chains that it may jump to. */
+  readonly table: string;
+}
 
+/** A rule without conditions that drops or rejects. */
+const CATCH_ALL =
+  /^(-j (DROP|REJECT)\b|(counter( packets \d+ bytes \d+)? |log( prefix "[^"]*")? )*(drop|reject)\b)/;
+const MAY_ACCEPT = /\b(accept|jump|goto|vmap|queue)\b|-[jg] (?!DROP|REJECT|LOG)/;
+/** Rules for connections that exist let no new one through. */
+const ESTABLISHED_ONLY = /^(?!.*\bnew\b).*\bestablished\b/i;
+/** The rules that the peer adds carry its name. */
+const OURS = /comment "?skein\b/;
 /** A port, a range or a list of them in a rule of nftables or iptables. */
 const PORTS = /dports? (?:\{([^}]*)\}|([\d:,-]+))/g;
+
+/** Of the tables that filter IPv4, except the peer's own. */
+function nftablesChains(ruleset: string): readonly BaseChain[] {
+  return [...ruleset.matchAll(/^table ((?:ip|inet) (?!skein)\S+) \{$[^]*?^\}/gm)].flatMap(
+    ([table, tableName]) =>
+      [...table.matchAll(/^(\s+)chain (\S+) \{$([^]*?)^\1\}/gm)].flatMap(([, , chain, body]) => {
+        const lines = body!.split('\n').map((line) => line.trim());
+        const [header, hook] = /^.*type filter hook (\w+).*$/m.exec(body!) ?? [];
+        if (header === undefined) return [];
+        const rules = lines.filter((line) => line !== '' && line !== header.trim());
+        const policyDrops = header.includes('policy drop');
+        return [{ name: `${tableName} ${chain}`, hook: hook!, policyDrops, rules, table }];
+      }),
+  );
+}
+
+const iptablesChains = (table: string): readonly BaseChain[] =>
+  [...table.matchAll(/^:(INPUT|FORWARD) (\w+)/gm)].map(([, chain, policy]) => ({
+    name: `${chain} of iptables`,
+    hook: chain!.toLowerCase(),
+    policyDrops: policy === 'DROP',
+    rules: table.match(new RegExp(`(?<=^-A ${chain} ).*`, 'gm')) ?? [],
+    table,
+  }));
+
+/** From `nft list ruleset` and `iptables-save`. Both show the rules of iptables-nft, and the second does so in full. */
+export function baseChains(ruleset: string, saved: string): readonly BaseChain[] {
+  const ofIptables = iptablesChains(/^\*filter$[^]*?^COMMIT$/m.exec(saved)?.[0] ?? '');
+  const isShownTwice = ({ name }: BaseChain): boolean =>
+    ofIptables.length > 0 && /^ip filter (INPUT|FORWARD)$/.test(name);
+  return [...ofIptables, ...nftablesChains(ruleset).filter((chain) => !isShownTwice(chain))];
+}
+
+/** The chains at this hook that refuse what no rule accepts, each with the rules that a packet can reach. */
+const refusingAt = (chains: readonly BaseChain[], hook: string): readonly BaseChain[] =>
+  chains.flatMap((chain) => {
+    const end = chain.rules.findIndex((rule) => CATCH_ALL.test(rule));
+    if (chain.hook !== hook || (end < 0 && !chain.policyDrops)) return [];
+    return [end < 0 ? chain : { ...chain, rules: chain.rules.slice(0, end) }];
+  });
 
 function isNamed(port: number, rules: string): boolean {
   for (const [, set, one] of rules.matchAll(PORTS)) {
@@ -20,19 +72,19 @@ function isNamed(port: number, rules: string): boolean {
   return false;
 }
 
-/** `rules` are what `nft list ruleset` or `iptables-save` print. */
-export const closedPorts = (rules: string, ports: readonly number[]): readonly number[] =>
-  REFUSES.some((pattern) => pattern.test(rules))
-    ? ports.filter((port) => !isNamed(port, rules))
-    : [];
+/** A packet must pass every chain of its hook, so one that does not name a port closes it. */
+export const closedPorts = (
+  chains: readonly BaseChain[],
+  ports: readonly number[],
+): readonly number[] =>
+  ports.filter((port) => refusingAt(chains, 'input').some(({ table }) => !isNamed(port, table)));
 
-/** What the machine passes on is refused by default: by Docker or ufw, or by the last rule of firewalld. */
-const REFUSES_FORWARDING = [
-  /chain FORWARD \{[^}]*?policy drop/,
-  /^:FORWARD DROP/m,
-  /chain filter_FORWARD \{[^}]*\breject\b/,
-];
+/** Whether packets between pods, or to pods through Services, may be refused. */
+export const refusesForwarding = (chains: readonly BaseChain[]): boolean =>
+  refusingAt(chains, 'forward').some(({ rules }) => !rules.some((rule) => OURS.test(rule)));
 
-/** Whether packets between pods, or to pods through Services, are refused. This peer's own rules carry its name. */
-export const refusesForwarding = (rules: string): boolean =>
-  REFUSES_FORWARDING.some((pattern) => pattern.test(rules)) && !/comment "?skein\b/.test(rules);
+/** The name of a chain that certainly refuses every new connection to a pod. */
+export const blockingChain = (chains: readonly BaseChain[]): string | undefined =>
+  refusingAt(chains, 'forward').find(
+    ({ rules }) => !rules.some((rule) => MAY_ACCEPT.test(rule) && !ESTABLISHED_ONLY.test(rule)),
+  )?.name;

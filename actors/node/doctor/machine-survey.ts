@@ -1,6 +1,7 @@
 // The facts about its machine that a peer reports to the doctor, and the port that collects them.
 
 import { z } from 'zod';
+import { probeResultSchema } from './probe-result.ts';
 
 const count = z.number().int().nonnegative();
 const path = z.string().max(256);
@@ -59,6 +60,9 @@ export const machineSchema = z.object({
   closedPorts: z.array(count).max(8).optional(),
   /** Whether a firewall refuses what the machine passes on, such as packets to pods. */
   refusesForwarding: z.boolean().optional(),
+  /** The chain of a firewall that refuses all new connections to pods. */
+  blockingChain: path.optional(),
+  lastProbe: probeResultSchema.optional(),
   /** What could not be kept of logs; absent when all was. */
   logLosses: z
     .object({

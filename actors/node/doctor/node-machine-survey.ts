@@ -8,7 +8,7 @@ import { release } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { unmountableTypes, VOLUME_PACKAGES } from '../../objects/storage/volume-packages.ts';
-import { closedPorts, refusesForwarding } from './firewall-rules.ts';
+import { baseChains, blockingChain, closedPorts, refusesForwarding } from './firewall-rules.ts';
 import type { MachineSurvey } from './machine-survey.ts';
 
 const NETWORKS = '/etc/cni/net.d';
@@ -86,13 +86,17 @@ async function askTimeService(): Promise<boolean | undefined> {
 /** Only root may read the rules. */
 async function readFirewall(
   ports: readonly number[],
-): Promise<Pick<MachineSurvey, 'closedPorts' | 'refusesForwarding'>> {
-  const rules = (await said('nft', 'list', 'ruleset')) ?? (await said('iptables-save'));
-  if (rules === undefined) return {};
-  const closed = closedPorts(rules, ports);
+): Promise<Pick<MachineSurvey, 'closedPorts' | 'refusesForwarding' | 'blockingChain'>> {
+  const [ruleset = '', saved = ''] = await Promise.all([
+    said('nft', 'list', 'ruleset'),
+    said('iptables-save'),
+  ]);
+  const chains = baseChains(ruleset, saved);
+  const [closed, blocking] = [closedPorts(chains, ports), blockingChain(chains)];
   return {
     ...(closed.length > 0 && { closedPorts: [...closed] }),
-    ...(refusesForwarding(rules) && { refusesForwarding: true }),
+    ...(refusesForwarding(chains) && { refusesForwarding: true }),
+    ...(blocking !== undefined && { blockingChain: blocking.slice(0, 256) }),
   };
 }
 

@@ -29,6 +29,8 @@ export const placesIn = (directory: string) => ({
   /** The copies of replicated volumes. */
   copies: join(directory, 'copies'),
   broughtVolumes: join(directory, 'brought-volumes.json'),
+  /** The result of the last `skein doctor --probe`. */
+  probe: join(directory, 'probe.json'),
   kubeconfig: join(directory, 'kubeconfig'),
 });
 

@@ -16,7 +16,10 @@ export async function inspectMachine(options: HostOptions): Promise<readonly Fin
   if (join === undefined && restore === undefined) {
     chooseRanges(ranges, await networksInUse(), createSystemRandom());
   }
-  const survey = await surveyHost(undefined, options);
+  const survey = await surveyHost(
+    isWitness === true ? undefined : (drivers?.join() ?? 'cri'),
+    options,
+  );
   // Without a choice, a peer takes the engine that answers.
   const found = survey.sockets.some(({ answers }) => answers) ? ['cri'] : ['process'];
   const engines = isWitness === true ? [] : (drivers ?? found);

@@ -17,6 +17,7 @@ import type { MachineResolvers } from '../../node/routing/dns/upstream-servers.t
 import { USUAL_SOCKETS } from '../../node/containers/cri/usual-sockets.ts';
 import type { MachineSurvey } from '../../node/doctor/machine-survey.ts';
 import { surveyMachine } from '../../node/doctor/node-machine-survey.ts';
+import { INGRESS_PORTS } from '../probe/probe-steps.ts';
 import type { HostOptions, ListenAddress } from './host-options.ts';
 
 /** Linux answers on all of 127.0.0.0/8. Other systems only have 127.0.0.1. */
@@ -71,7 +72,7 @@ export function surveyHost(
   return surveyMachine(driver, {
     directory,
     sockets: criSocket === undefined ? USUAL_SOCKETS : [criSocket],
-    ports: [meshListen.port, apiListen.port],
+    ports: [meshListen.port, apiListen.port, ...(driver?.includes('cri') ? INGRESS_PORTS : [])],
     memoryBytes: memoryLimit(),
   });
 }

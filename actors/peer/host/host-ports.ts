@@ -33,6 +33,7 @@ import {
 import type { Prepared } from './host-preparation.ts';
 import { hostMetrics } from './host-metrics.ts';
 import { hostPodNetwork } from './host-pod-network.ts';
+import { hostProbe } from './host-probe.ts';
 import { createHostProxy } from './host-proxy.ts';
 import { createHostVolumeDisk, createHostVolumeMounts } from './host-volumes.ts';
 import { sinceBootMs } from '../../node/containers/keeper/deadline.ts';
@@ -155,6 +156,7 @@ export function machinePorts({
         },
       }),
       ...(staticPods !== undefined && { staticPods: createStaticPodDirectory(staticPods) }),
+      probe: hostProbe(places.probe),
       files: createLocalPodFiles(`${podWorkDirectory(identity.peer, places.pods)}/files`),
     },
     ...(metrics !== undefined && { metrics }),

@@ -27,6 +27,7 @@ import { imageSettingsResource } from './skein-image-settings.ts';
 import { loadedImagesResource } from './skein-loaded-images.ts';
 import { logs } from './skein-logs.ts';
 import { networks } from './skein-networks.ts';
+import { probes } from '../probe/probe-resource.ts';
 import { rebalances } from './skein-rebalances.ts';
 import { toldFacts } from './told-facts.ts';
 import { upgrades } from './upgrade-resource.ts';
@@ -41,7 +42,7 @@ export interface ResourceParts {
   readonly ties: Pick<Ties, 'zones'>;
   readonly logSearch: PeerParts['logSearch'];
   /** Undefined at a witness. */
-  readonly work: Pick<Work, 'fronts' | 'place' | 'images' | 'volumes'> | undefined;
+  readonly work: Pick<Work, 'fronts' | 'place' | 'images' | 'volumes' | 'probe'> | undefined;
 }
 
 export interface ResourcePorts extends TokenPorts, RotationPorts {
@@ -61,6 +62,7 @@ export function skeinResources(parts: ResourceParts, ports: ResourcePorts): Extr
     peers(parts, ports),
     peerStatuses(parts, ports),
     diagnoses(examinationParts(parts, ports.clock)),
+    probes({ ...parts, clock: ports.clock }),
     explanations({ ...parts, clock: ports.clock }),
     allocations(parts),
     networks(parts),

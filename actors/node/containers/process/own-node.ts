@@ -13,3 +13,10 @@ export function withOwnNode(command: readonly string[], searched: string): reado
   const isInstalled = searched.split(':').some((place) => existsSync(join(place, 'node')));
   return isInstalled ? command : [process.execPath, OWN_NODE, ...command.slice(1)];
 }
+
+/** The command that runs the JavaScript which follows it, with the Node that runs this peer. */
+export const evaluateCommand = (): readonly string[] => [
+  process.execPath,
+  ...(isSea() ? [OWN_NODE] : []),
+  '-e',
+];

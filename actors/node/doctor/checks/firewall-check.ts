@@ -1,11 +1,23 @@
 // Finds machines whose firewall refuses by default, and has no rule for the ports of the peer or for its pods.
 
-import type { Check } from '../finding.ts';
+import type { Check, Finding } from '../finding.ts';
 
 export const forwardingCheck: Check = ({ peers }) =>
-  peers.flatMap(({ name, machine }) => {
+  peers.flatMap(({ name, machine }): readonly Finding[] => {
     // Processes are reached on the machine itself.
     if (machine?.refusesForwarding !== true || !machine.engines.includes('cri')) return [];
+    const { blockingChain: chain } = machine;
+    if (chain !== undefined) {
+      return [
+        {
+          check: 'forwarding',
+          severity: 'fault',
+          peers: [name],
+          sentence: `the firewall of ${name} forwards nothing (chain ${chain}): its pods reach no other pod`,
+          remedy: `accept the range of pods (skein networks) there as source and as destination, such as with nft insert rule TABLE CHAIN ip saddr PODS accept comment skein, and the same with daddr; keep that in the firewall's configuration`,
+        },
+      ];
+    }
     return [
       {
         check: 'forwarding',
@@ -27,7 +39,7 @@ export const firewallCheck: Check = ({ peers }) =>
         severity: 'note',
         peers: [name],
         sentence: `the firewall of ${name} refuses by default and names no port ${ports.join(' and ')}: others may not reach it`,
-        remedy: `open them: ufw allow PORT, or firewall-cmd --permanent --add-port=PORT/tcp; where peers talk, for UDP too`,
+        remedy: `open them: ufw allow ${ports.join(',')}/tcp, or firewall-cmd --permanent ${ports.map((port) => `--add-port=${port}/tcp`).join(' ')}; where peers talk, for UDP too`,
       },
     ];
   });

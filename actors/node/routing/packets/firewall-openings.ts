@@ -1,7 +1,7 @@
-// Commands that let packets of pods and Services through where Docker or ufw refuse all that nobody has allowed. Pure.
+// Commands that let packets of pods and Services through where iptables refuses by default, by a policy or a last rule. Pure.
 //
 // An `accept` in a table of our own does not help against a refusal in another. So these rules are in the chains of the
-// firewall, at their end: what people refuse there by rules of their own stays refused.
+// firewall, at their end but before a last rule that refuses everything: what people refuse there by rules of their own stays refused.
 
 import type { ZoneNetwork } from '../../../objects/network/zone-network.ts';
 import { portsOf } from '../pods/machine-links.ts';
@@ -24,8 +24,10 @@ export const openFirewall = (network: FirewallSettings): string =>
     .map((family) => {
       const program = PROGRAMS[family];
       const chains = Object.entries(allowed(network, family)).map(([chain, rules]) => {
-        const all = rules.map((rule) => addRule(program, `${chain} ${rule} ${OURS}`, chain));
-        return `case "$r" in *'-P ${chain} DROP'*) ${all.join('; ')};; esac`;
+        const all = rules.map((rule) => addRule(program, chain, `${rule} ${OURS}`));
+        const refusals = [`-P ${chain} DROP`, `-A ${chain} -j DROP`, `-A ${chain} -j REJECT`];
+        const patterns = refusals.map((refusal) => `*'${refusal}'*`).join('|');
+        return `case "$r" in ${patterns}) ${all.join('; ')};; esac`;
       });
       const read = `r=$(command -v ${program} >/dev/null && ${program} ${WAIT} -S 2>/dev/null)`;
       return [read, ...chains].join('; ');
@@ -33,9 +35,15 @@ export const openFirewall = (network: FirewallSettings): string =>
     .join('; ');
 
 /** What is not among the printed rules may be there in other words. */
-const addRule = (program: string, rule: string, chain: string): string =>
-  `case "$r" in *'-A ${rule}'*) ;; *) ` +
-  `${program} ${WAIT} -C ${rule} 2>/dev/null || { ${program} ${WAIT} -A ${rule} && echo ${chain}; };; esac`;
+function addRule(program: string, chain: string, rule: string): string {
+  const call = `${program} ${WAIT}`;
+  // The first line is the policy. Without a catch-all rule, the number of lines is the position after the last rule.
+  const position = `$(${call} -S ${chain} | sed -E '/^-A ${chain} -j (DROP|REJECT)/,$d' | wc -l)`;
+  return (
+    `case "$r" in *'-A ${chain} ${rule}'*) ;; *) ` +
+    `${call} -C ${chain} ${rule} 2>/dev/null || { ${call} -I ${chain} ${position} ${rule} && echo ${chain}; };; esac`
+  );
+}
 
 /** Takes all of these rules away, also those of earlier ranges. */
 export const LEAVE_FIREWALL = Object.values(PROGRAMS)

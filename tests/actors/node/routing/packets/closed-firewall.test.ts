@@ -51,6 +51,15 @@ describe('a firewall that refuses by default', function () {
     assert.match(forward[0]!, /192\.0\.2\.1/);
   });
 
+  it('lets them through before a last rule that rejects everything', async () => {
+    const [open = ''] = await onMachine(`
+      iptables -A FORWARD -s 192.0.2.1 -j DROP; iptables -A FORWARD -j REJECT
+      ${openFirewall(network)}; ${openFirewall(network)}
+      echo '# open'; rules`);
+    const targets = open.match(/(?<=^-A FORWARD.* -j )\w+/gm);
+    assert.deepEqual(targets, ['DROP', 'ACCEPT', 'ACCEPT', 'ACCEPT', 'REJECT']);
+  });
+
   it('is noticed when it closes later, and left alone while it is open', async () => {
     const [open = '', said = '', closed = ''] = await onMachine(`
       ${openFirewall(network)}
