@@ -37,7 +37,7 @@ export const LEVELS = [
   },
   {
     level: 3,
-    commit: 'LEVEL3',
+    commit: '26568d6c',
     brings: {
       'volume-schedules': 'Scheduled backups may include the data of volumes.',
     },
