@@ -28,4 +28,5 @@ export {
   withPendingRestore,
 } from './objects/storage/pending-restore.ts';
 export { nodeOfLocalVolume } from './objects/volume-claims.ts';
-export { BUILT_IN_IMAGE } from './objects/images/built-in-image.ts';
+export { holderPod } from './objects/storage/holder-pod.ts';
+export { localClaims, lostClaimRemedy } from './objects/storage/lost-claims.ts';

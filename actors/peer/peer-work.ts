@@ -53,6 +53,7 @@ import { ingressDuties } from '../zone/ingress/ingress-duties.ts';
 import { charterDuty } from '../zone/federation/charter/charter-duty.ts';
 import { entryDuty } from '../zone/federation/charter/entry-actor.ts';
 import { alertWork } from './alert-work.ts';
+import { serveVolumes } from './backup/volume-reading.ts';
 import { spawnIngress } from './ingress-work.ts';
 import { spawnArchive } from './log-work.ts';
 import { shareImages, spawnKeptImages } from './image-sharing.ts';
@@ -308,6 +309,7 @@ export function spawnWork(
     },
     supervision,
   );
+  serveVolumes(parts, work, ports);
   spawnKeptImages(parts, work);
   spawnArchive(node, parts, work);
   spawnRouting(options, ports, parts, work);

@@ -70,6 +70,7 @@ import type { Measuring } from './measuring.ts';
 import { spawnDuties, spawnWork, takeUpWork, zoneDuties } from './peer-work.ts';
 import { supervision } from './supervision.ts';
 import { createRemotePodStreams, letIn } from './witness-work.ts';
+import { surveyWork } from './work-survey.ts';
 import type { SecretKeyKeeping } from '../zone/admission/secret-key-keeping.ts';
 import { createCharterDesk } from '../zone/federation/charter/charter-desk.ts';
 import { serveFollowers } from '../zone/federation/following/follow-service.ts';
@@ -383,7 +384,7 @@ function spawnActors(
     ...(await surveyPodNetwork(work?.podNetwork)),
     ...(await surveyLogs(work?.logs)),
     ...told.measuring.survey(),
-    lastProbe: await work?.probe?.lastResult(),
+    ...(await surveyWork(name, objects.view, work)),
   });
   const source = { name, version, mesh, survey, extensions: told.extensions };
   system.spawn(doctorProtocol.path, doctorActor, source, supervision);

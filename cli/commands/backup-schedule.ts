@@ -1,14 +1,18 @@
 // `skein backup schedule`: has the cluster make backups by itself, shows how that goes, and ends it.
 
+import type { Client } from '../client.ts';
 import type { Command, Invocation } from '../command.ts';
 import { parseSeconds } from '../durations.ts';
-import { isNotFound, wrongUsage } from '../failure.ts';
+import { isNotFound, refused, wrongUsage } from '../failure.ts';
 import { givenPassphrase, passphraseFlag } from '../passphrase.ts';
+import { assertFreezeHasVolumes, volumeFlags } from '../volumes/volume-flags.ts';
 
 const NAME = 'backup schedule';
 const PATH = '/apis/skein.dev/v1/backupschedules';
 const DAY = '24h';
 const KEPT = 14;
+/** The format level from which a schedule may include volumes. */
+const VOLUMES_LEVEL = 3;
 
 interface Schedule {
   readonly spec: {
@@ -16,6 +20,8 @@ interface Schedule {
     readonly everySeconds: number;
     readonly atSeconds: number;
     readonly keep: number;
+    readonly volumes?: boolean;
+    readonly freeze?: boolean;
   };
   readonly status: {
     readonly madeAt?: string;
@@ -30,10 +36,11 @@ const clockText = (seconds: number): string =>
   new Date(seconds * 1_000).toISOString().slice(11, 16);
 
 function scheduleText({ spec, status }: Schedule): string {
-  const { to, everySeconds, atSeconds, keep } = spec;
+  const { to, everySeconds, atSeconds, keep, volumes, freeze } = spec;
+  const withVolumes = volumes ? `, with volumes${freeze ? ' and frozen pods' : ''}` : '';
   const { madeAt, name, failedAt, why, by } = status;
   return [
-    `Every ${everySeconds / 3_600} h, counted from ${clockText(atSeconds)} UTC, to ${to}; ${keep} are kept.\n`,
+    `Every ${everySeconds / 3_600} h, counted from ${clockText(atSeconds)} UTC, to ${to}${withVolumes}; ${keep} are kept.\n`,
     madeAt === undefined ? 'None is made yet.\n' : `Last: ${name} at ${madeAt}, by ${by}.\n`,
     failedAt === undefined ? '' : `Failed at ${failedAt}, at ${by}: ${why}\n`,
   ].join('');
@@ -43,6 +50,17 @@ function parseTime(text: string): number {
   const [, hours, minutes] = /^([01]?\d|2[0-3]):([0-5]\d)$/.exec(text) ?? [];
   if (hours !== undefined) return Number(hours) * 3_600 + Number(minutes) * 60;
   throw wrongUsage(`--at ${JSON.stringify(text)} is not a time such as 03:00.`, NAME);
+}
+
+/** A peer of 0.2.0 would drop the field and accept the schedule. */
+async function assertVolumesLevel(client: Client): Promise<void> {
+  const { status } = await client.json<{ readonly status: { readonly level: number } }>({
+    path: '/apis/skein.dev/v1/upgrades/self',
+  });
+  if (status.level >= VOLUMES_LEVEL) return;
+  throw refused(
+    `--volumes needs format level ${VOLUMES_LEVEL}, and the cluster has level ${status.level}: upgrade all peers, then run skein upgrade finish. The schedule was not changed.`,
+  );
 }
 
 async function set({ args, terminal, session }: Invocation, to: string): Promise<void> {
@@ -63,8 +81,11 @@ async function set({ args, terminal, session }: Invocation, to: string): Promise
     keep: args.count('keep') ?? KEPT,
     lock: await lockFor(passphrase),
     ...(secret === undefined ? {} : { secret }),
+    ...(args.isSet('volumes') === true && { volumes: true }),
+    ...(args.isSet('freeze') === true && { freeze: true }),
   };
   const { client } = await session();
+  if (spec.volumes === true) await assertVolumesLevel(client);
   const body = { apiVersion: 'skein.dev/v1', kind: 'BackupSchedule', spec };
   await client.json({ method: 'POST', path: PATH, body });
   terminal.err(
@@ -82,7 +103,11 @@ async function schedule(invocation: Invocation): Promise<void> {
   if (more.length > 0 || (isEnd && to !== undefined)) {
     throw wrongUsage('Name one directory or bucket, or say --off.', NAME);
   }
+  assertFreezeHasVolumes(args, NAME);
   if (to !== undefined) return set(invocation, to);
+  if (args.isSet('volumes') === true) {
+    throw wrongUsage('--volumes needs the directory or bucket of the schedule.', NAME);
+  }
   const { client } = await session();
   try {
     const method = isEnd ? 'DELETE' : 'GET';
@@ -103,6 +128,7 @@ export const backupScheduleCommand: Command = {
     at: { value: 'HH:MM', help: 'when, in UTC (default: 00:00)' },
     keep: { value: 'N', help: `how many are kept (default: ${KEPT})` },
     secret: { value: 'NS/NAME', help: 'the Secret with the keys of the bucket' },
+    ...volumeFlags,
     off: { help: 'make no more' },
     ...passphraseFlag,
   },
@@ -110,6 +136,7 @@ export const backupScheduleCommand: Command = {
   examples: [
     'skein backup schedule /mnt/backups --at 03:00 > passphrase',
     'skein backup schedule s3://backups/skein --secret kube-system/bucket --every 6h',
+    'skein backup schedule /mnt/backups --volumes --freeze > passphrase',
     'skein backup schedule',
   ],
   run: schedule,

@@ -12,6 +12,7 @@ import { asFailure, EXIT, refused, unreachablePeer, wrongUsage } from '../failur
 import { givenPassphrase, passphraseFlag } from '../passphrase.ts';
 import { boundClaims, saveClaims } from '../volumes/claim-data.ts';
 import type { SavedClaim } from '../volumes/frozen-claim.ts';
+import { assertFreezeHasVolumes, volumeFlags } from '../volumes/volume-flags.ts';
 
 const BACKUPS_PATH = '/apis/skein.dev/v1/backups';
 
@@ -22,6 +23,7 @@ async function backup(invocation: Invocation): Promise<number> {
   const { args, terminal, session } = invocation;
   const [name, ...more] = args.positionals;
   if (name === undefined || more.length > 0) throw wrongUsage('Name one file to write.', 'backup');
+  assertFreezeHasVolumes(args, 'backup');
   const path = resolve(terminal.directory, name);
   const { lockFor, newPassphrase, readBackupLabel } = await load();
   if (existsSync(path)) {
@@ -88,14 +90,14 @@ export const backupCommand: Command = {
   summary: 'Write the whole cluster to an encrypted file',
   usage: 'FILE',
   flags: {
-    volumes: { help: 'with the files of all claims, in FILE.volumes' },
+    ...volumeFlags,
     ...passphraseFlag,
   },
   asksPeer: true,
   examples: [
     'skein backup cluster.backup > passphrase',
     'skein backup cluster.backup --passphrase-file passphrase',
-    'skein backup cluster.backup --volumes > passphrase',
+    'skein backup cluster.backup --volumes --freeze > passphrase',
   ],
   run: backup,
 };

@@ -1,5 +1,6 @@
 // `skein doctor --probe`: asks a peer to run real pods on nodes, and formats what they found.
 
+import { once } from 'node:events';
 import type { Client } from '../client.ts';
 import { isNotFound, refused } from '../failure.ts';
 
@@ -24,21 +25,28 @@ const PROBE_TIMEOUT_MS = 90_000;
 
 const MARKS = { passed: 'ok   ', failed: 'fault', warning: 'note ', skipped: 'skip ' } as const;
 
-/** Without `node`, the peer chooses up to ten. The peers remove their pods even if this request is aborted. */
-export const requestProbe = (client: Client, node: string | undefined): Promise<Probe> =>
-  client
-    .json<Probe>({
-      method: 'POST',
-      path: '/apis/skein.dev/v1/probes',
-      body: { apiVersion: 'skein.dev/v1', kind: 'Probe', spec: { node } },
-      timeoutMs: PROBE_TIMEOUT_MS,
-    })
-    .catch((error: unknown) => {
-      if (!isNotFound(error)) throw error;
-      throw refused(
-        'This peer runs a version of Skein without the probe: upgrade it, or ask an upgraded one with --peer NAME.',
-      );
-    });
+/** Without `node`, the peer chooses up to ten. The peers remove their pods even if this command is interrupted. */
+export async function requestProbe(
+  client: Client,
+  node: string | undefined,
+  interrupted: AbortSignal,
+): Promise<Probe> {
+  const request = {
+    method: 'POST',
+    path: '/apis/skein.dev/v1/probes',
+    body: { apiVersion: 'skein.dev/v1', kind: 'Probe', spec: { node } },
+    timeoutMs: PROBE_TIMEOUT_MS,
+  };
+  const interruption = once(interrupted, 'abort').then(() => {
+    throw refused('Interrupted. The peers finish the probe and remove its pods.');
+  });
+  return Promise.race([client.json<Probe>(request), interruption]).catch((error: unknown) => {
+    if (!isNotFound(error)) throw error;
+    throw refused(
+      'This peer runs a version of Skein without the probe: upgrade it, or ask an upgraded one with --peer NAME.',
+    );
+  });
+}
 
 export function probeText({ status: { passed, nodes, omitted } }: Probe): string {
   const lines = nodes.flatMap(({ name, steps }) =>
@@ -48,6 +56,8 @@ export function probeText({ status: { passed, nodes, omitted } }: Probe): string
     ),
   );
   const more = omitted === 0 ? '' : `; ${omitted} more can be probed with --node NAME`;
-  const subject = nodes.length === 1 ? nodes[0]!.name : `${nodes.length} nodes`;
+  const probed = nodes.filter(({ steps }) => steps[0]?.outcome !== 'skipped');
+  if (probed.length === 0) return `${lines.join('')}no node was probed\n`;
+  const subject = probed.length === 1 ? probed[0]!.name : `${probed.length} nodes`;
   return `${lines.join('')}probe of ${subject}: ${passed ? 'passed' : 'failed'}${more}\n`;
 }

@@ -83,7 +83,7 @@ export const doctorCommand: Command = {
     if (node !== undefined && !isProbing) throw wrongUsage('--node needs --probe.', 'doctor');
     const { client } = await session();
     const isValue = format === 'json' || format === 'yaml';
-    const probe = isProbing ? await requestProbe(client, node) : undefined;
+    const probe = isProbing ? await requestProbe(client, node, terminal.interrupted) : undefined;
     if (probe !== undefined) {
       terminal.out(isValue ? formatValue(probe, format) : probeText(probe));
       if (!probe.status.passed) return EXIT.refused;

@@ -1,8 +1,25 @@
 // `skein peers remove`: ends another peer's membership in the cluster, whether it is running or not.
 
+import type { Client } from '../client.ts';
 import type { Command } from '../command.ts';
 import { EXIT, wrongUsage } from '../failure.ts';
 import { PEERS_PATH } from './peers.ts';
+
+/** Empty also if this user may not list volumes, or the removed peer was the one that is asked: `skein doctor` tells. */
+async function lostClaimsText(client: Client, node: string): Promise<string> {
+  const { items } = await client
+    .json<{ readonly items: readonly object[] }>({ path: '/api/v1/persistentvolumes' })
+    .catch(() => ({ items: [] }));
+  if (items.length === 0) return '';
+  const { localClaims, lostClaimRemedy } = await import('../../actors/index.ts');
+  return localClaims(items)
+    .filter((local) => local.node === node)
+    .map(
+      (lost) =>
+        `The data of claim ${lost.namespace}/${lost.claim} was on it, so its pods cannot start: ${lostClaimRemedy(lost)}.\n`,
+    )
+    .join('');
+}
 
 export const peersRemoveCommand: Command = {
   name: 'peers remove',
@@ -22,6 +39,7 @@ export const peersRemoveCommand: Command = {
     terminal.err(
       'It is a member no more, its pods run elsewhere, and only a token made from now on lets it in again.\n',
     );
+    terminal.err(await lostClaimsText(client, name));
     return EXIT.done;
   },
 };

@@ -15,7 +15,7 @@ import { withMountedClaim } from './claim-holder.ts';
 import type { ClaimMount } from './claim-holder.ts';
 import { atOneMoment } from './frozen-claim.ts';
 import type { SavedClaim } from './frozen-claim.ts';
-import type { HeldClaim } from './holder-pod.ts';
+import type { HeldClaim } from './claim-pods.ts';
 
 /** Loaded only when needed, since it loads the whole peer. */
 const load = () => import('../../actors/index.ts');
@@ -55,7 +55,7 @@ export async function saveClaims(
   claims: readonly SavedClaim[],
   passphrase: string,
 ): Promise<readonly SavedClaim[]> {
-  const { terminal } = invocation;
+  const { args, terminal } = invocation;
   const { lockFor, readBackupLabel } = await load();
   const [label, lock] = [await readBackupLabel(backup), await lockFor(passphrase)];
   await mkdir(`${backup}.volumes`, { recursive: true, mode: 0o700 });
@@ -65,20 +65,15 @@ export async function saveClaims(
     try {
       // Its empty volume must not replace the file that has its data.
       if (claim.isPending) throw refused('it waits for its data: skein restore FILE --volumes');
-      const isFrozen = await atOneMoment(invocation, claim, async (held, isFrozen) => {
+      const how = await atOneMoment(invocation, claim, async (held, isSnapshot) => {
+        const freeze = !isSnapshot && args.isSet('freeze') === true;
+        const [file, seal] = [fileOf(backup, claim), { label, lock, passphrase }];
         await withMountedClaim(invocation, held, (mount) =>
-          fetchTo(
-            invocation,
-            fileOf(backup, claim),
-            { ...claim, mount },
-            { label, lock, passphrase },
-          ),
+          fetchTo(invocation, file, { ...claim, request: { ...mount, freeze } }, seal),
         );
-        return isFrozen;
+        if (isSnapshot) return 'as it was at one moment';
+        return freeze ? 'while its pods were frozen' : 'file by file, while pods may have written';
       });
-      const how = isFrozen
-        ? 'as it was at one moment'
-        : 'file by file, while pods may have written';
       terminal.err(`Saved the data of claim ${what}, ${how}.\n`);
     } catch (error) {
       if (terminal.interrupted.aborted) throw error;
@@ -89,6 +84,8 @@ export async function saveClaims(
   return lost;
 }
 
+type ReadRequest = ClaimMount & { readonly freeze: boolean };
+
 type Seal = Parameters<Awaited<ReturnType<typeof load>>['sealVolume']>[0] & {
   readonly passphrase: string;
 };
@@ -97,20 +94,29 @@ type Seal = Parameters<Awaited<ReturnType<typeof load>>['sealVolume']>[0] & {
 async function fetchTo(
   { session, terminal }: Invocation,
   file: string,
-  { namespace, name, mount }: SavedClaim & { readonly mount: ClaimMount },
+  { namespace, name, request }: SavedClaim & { readonly request: ReadRequest },
   { passphrase, ...seal }: Seal,
 ): Promise<void> {
   const { client } = await session();
   const { sealVolume, checkVolume } = await load();
   const signal = terminal.interrupted;
   const draft = `${file}.part`;
-  const body = bodyOf(mount);
+  const body = bodyOf(request);
   try {
     const files = await client.stream({ method: 'POST', path: pathFor(namespace), body }, signal);
+    if (request.freeze && files.headers['content-type']?.includes('frozen') !== true) {
+      files.destroy();
+      throw refused('the peer of its node cannot freeze pods: upgrade it, or leave out --freeze');
+    }
     const sealed = sealVolume(seal, { namespace, claim: name }, files);
     await pipeline(sealed, createWriteStream(draft, { mode: 0o600, flush: true }), { signal });
     await checkVolume(draft, passphrase);
     await rename(draft, file);
+  } catch (error) {
+    if (!request.freeze || (error as NodeJS.ErrnoException).code !== 'ECONNRESET') throw error;
+    throw refused(
+      'the peer broke off, as it does when a volume is not read within the 15 s of a freeze: back up a dump without --freeze, or use storage with snapshots',
+    );
   } finally {
     await rm(draft, { force: true });
   }

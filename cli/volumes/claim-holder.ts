@@ -6,8 +6,8 @@ import type { Client } from '../client.ts';
 import type { Invocation } from '../command.ts';
 import { asFailure, isNotFound, refused } from '../failure.ts';
 import type { ApiList, ApiObject } from '../watch.ts';
-import { holderPod, isPodActive, podProblem, volumeNameIn, ZERO_RESOURCES } from './holder-pod.ts';
-import type { HeldClaim } from './holder-pod.ts';
+import { isPodActive, podProblem, volumeNameIn } from './claim-pods.ts';
+import type { HeldClaim } from './claim-pods.ts';
 
 /** A pod, and the name that the claim's volume has in it. */
 export interface ClaimMount {
@@ -21,6 +21,7 @@ type MountAction<T> = (mount: ClaimMount) => Promise<T>;
 /** Volumes may have to be provisioned, attached and checked first. */
 const MOUNT_TIMEOUT_MS = 180_000;
 export const POLL_INTERVAL_MS = 250;
+const NO_RESOURCES = { cpu: '0', memory: '0' };
 
 const podsPath = (namespace: string): string => `/api/v1/namespaces/${namespace}/pods`;
 
@@ -86,17 +87,20 @@ async function createHolder(
   node: string | undefined,
 ): Promise<ApiObject> {
   const name = `skein-holds-${randomBytes(4).toString('hex')}`;
-  const { BUILT_IN_IMAGE: image } = await import('../../actors/index.ts');
+  const { holderPod } = await import('../../actors/index.ts');
+  const { namespace, isReadOnly, volumeName } = claim;
+  const isFirstConsumer = volumeName === undefined && !isReadOnly;
+  const holder = { name, namespace, claim: claim.name, isReadOnly, node, isFirstConsumer };
   const create = (resources: object): Promise<ApiObject> =>
     client.json({
       method: 'POST',
       path: podsPath(claim.namespace),
-      body: holderPod(name, claim, node, { image, resources }),
+      body: holderPod({ ...holder, resources }),
     });
   // A LimitRange may refuse zero, and a ResourceQuota may refuse everything else.
   return create({}).catch((error: unknown) => {
     if (asFailure(error).status?.code !== 403) throw error;
-    return create(ZERO_RESOURCES);
+    return create({ requests: NO_RESOURCES, limits: NO_RESOURCES });
   });
 }
 

@@ -8,7 +8,7 @@ import { pathOf } from '../resources.ts';
 import type { Resource } from '../resources.ts';
 import type { ApiObject } from '../watch.ts';
 import { waitUntil } from '../watch.ts';
-import type { HeldClaim } from './holder-pod.ts';
+import type { HeldClaim } from './claim-pods.ts';
 
 const SNAPSHOT_MS = 120_000;
 const GROUP = 'snapshot.storage.k8s.io';

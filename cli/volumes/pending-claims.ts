@@ -6,8 +6,8 @@ import { asFailure, EXIT, refused } from '../failure.ts';
 import type { ApiList, ApiObject } from '../watch.ts';
 import { fileOf, fillClaim, hasData } from './claim-data.ts';
 import { podsWith, POLL_INTERVAL_MS } from './claim-holder.ts';
-import { isPodActive, podProblem } from './holder-pod.ts';
-import type { HeldClaim } from './holder-pod.ts';
+import { isPodActive, podProblem } from './claim-pods.ts';
+import type { HeldClaim } from './claim-pods.ts';
 
 /** For controllers to create a claim's pod, and for the scheduler to bind it. */
 const POD_TIMEOUT_MS = 5_000;

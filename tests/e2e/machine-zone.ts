@@ -21,6 +21,7 @@ const API_PORT = 6443;
 export async function startMachineZone(
   count: number,
   options?: Parameters<typeof startMachines>[1],
+  founderWords: readonly string[] = [],
 ): Promise<MachineZone> {
   const machines = await startMachines(count, options);
   const names = machines.map((_, index) => `peer-${index + 1}`);
@@ -49,7 +50,7 @@ export async function startMachineZone(
   };
   try {
     const [first, ...others] = names;
-    await zone.start(first!);
+    await zone.start(first!, founderWords);
     await Promise.all(others.map((name) => zone.start(name)));
   } catch (error) {
     await end();

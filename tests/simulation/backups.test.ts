@@ -67,6 +67,7 @@ describe('the schedule of backups in a simulated zone', () => {
           name: member.name,
           isFit: () => store.status().voters.includes(member.name),
           open: () => place,
+          readClaim: async function* () {},
           take: () => {
             const createdAt = new Date(clock.wallMs()).toISOString();
             const label = { cluster: 'sim', zone: 'sim', createdAt, revision: 1 };

@@ -26,7 +26,7 @@ import { roomCheck } from './checks/room-check.ts';
 import { silenceCheck } from './checks/silence-check.ts';
 import { singleWriterCheck } from './checks/single-writer-check.ts';
 import { versionCheck } from './checks/version-check.ts';
-import { heldVolumeCheck, volumeCheck } from './checks/volume-check.ts';
+import { heldVolumeCheck, lostClaimCheck, volumeCheck } from './checks/volume-check.ts';
 import { webhookCheck } from './checks/webhook-check.ts';
 import { zoneCheck } from './checks/zone-check.ts';
 import type { Examination } from './examination.ts';
@@ -71,6 +71,7 @@ const checks: readonly Check[] = [
   podWayCheck,
   volumeCheck,
   heldVolumeCheck,
+  lostClaimCheck,
   metricsCheck,
   ...machineChecks,
 ];

@@ -18,6 +18,8 @@ import type { StoreStatus } from '../../../consensus/index.ts';
 import { AWAITING_FENCE, FENCE_UNKNOWN } from '../../kinds/pod/single-writer.ts';
 import { lonelyClaims, unfitForCopies } from '../../objects/storage/replicated-volumes.ts';
 import type { LonelyClaim, UnfitNode } from '../../objects/storage/replicated-volumes.ts';
+import { localClaims } from '../../objects/storage/lost-claims.ts';
+import type { LocalClaim } from '../../objects/storage/lost-claims.ts';
 import { doctorProtocol } from './doctor-actor.ts';
 import type { DoctorMessage } from './doctor-actor.ts';
 import { extensionServers } from './extension-servers.ts';
@@ -81,6 +83,8 @@ export interface Examination {
   readonly unreached?: readonly { readonly receiver: string; readonly why: string }[];
   /** What machines lack to keep copies of volumes, if any claim wants copies. */
   readonly unfit?: readonly UnfitNode[];
+  /** Claims with their data on one node, and whether a member has that name. */
+  readonly localClaims?: readonly (LocalClaim & { readonly isMember: boolean })[];
   readonly sandboxFailures?: readonly SandboxFailure[];
   /** Pods that wait until a person confirms that they have ended. */
   readonly waiting: readonly {
@@ -165,6 +169,7 @@ export async function examine({
   const answers = await Promise.all(living.map(ask));
   const peers = answers.filter(isAnswer).sort((a, b) => (a.name < b.name ? -1 : 1));
   const listed = new Map(register?.members().map(({ peer, name }) => [peer, name]));
+  const names = new Set(listed.values());
   return {
     peers,
     silent: answers.filter((answer): answer is Silence => !isAnswer(answer)),
@@ -182,6 +187,10 @@ export async function examine({
     lonely: lonelyClaims(view),
     unfit: unfitForCopies(view),
     unreached: unreached(view),
+    localClaims: localClaims(view.list('PersistentVolume')).map((one) => ({
+      ...one,
+      isMember: register === undefined || names.has(one.node),
+    })),
     sandboxFailures: sandboxFailures(view),
   };
 }

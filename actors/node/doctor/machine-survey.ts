@@ -62,6 +62,8 @@ export const machineSchema = z.object({
   refusesForwarding: z.boolean().optional(),
   /** The chain of a firewall that refuses all new connections to pods. */
   blockingChain: path.optional(),
+  /** The local PersistentVolumes of this node whose directory is not on this machine. */
+  missingVolumes: z.array(path).max(64).optional(),
   lastProbe: probeResultSchema.optional(),
   /** What could not be kept of logs; absent when all was. */
   logLosses: z

@@ -27,9 +27,8 @@ import { startPeer } from '../peer.ts';
 import type { Peer } from '../peer.ts';
 import type { OpenedParts, PeerParts } from '../peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
-import { takeBackup } from '../backup/backup-source.ts';
+import { scheduledBackups } from '../backup/scheduled-backups.ts';
 import type { BackupSource } from '../backup/backup-source.ts';
-import { openBackupPlace } from '../../zone/backup/places/open-place.ts';
 import { backupSchedules } from '../resources/skein-backup-schedules.ts';
 import { backups } from '../resources/skein-backups.ts';
 import { skeinResources } from '../resources/skein-resources.ts';
@@ -156,12 +155,11 @@ async function run(prepared: Prepared): Promise<HostedPeer> {
         isAgeing: admission.isAgeing,
       },
       certificates: { subjectOf, signClient: admission.signClient },
-      backups: (parts) => ({
-        isFit: () => admission.authority() !== undefined,
-        take: (lock) => takeBackup(backupSource(prepared, admission, parts), lock),
-        open: openBackupPlace,
-        name: credentials.name,
-      }),
+      backups: (parts) => {
+        const source = { ...backupSource(prepared, admission, parts), parts };
+        const own = { name: credentials.name, random: prepared.random };
+        return scheduledBackups({ ...source, ...own, work: () => composed.peer?.work });
+      },
       ...machineApi(prepared),
       extras: (parts) => resourcesOf(prepared, admission, parts, () => leave(parts)),
     },

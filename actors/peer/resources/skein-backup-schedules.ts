@@ -1,5 +1,6 @@
 // The schedule of backups as an API resource. There is one for the whole zone, named `zone`.
 
+import { speaks } from '../../../consensus/index.ts';
 import type { Operation, Store } from '../../../consensus/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
 import { failed, SkeinError } from '../../../runtime/index.ts';
@@ -53,6 +54,13 @@ export function backupSchedules({ store, clock }: SchedulePorts): ExtraResource 
     if (!spec.success) {
       const [issue] = spec.error.issues;
       return refuse('invalid', `spec.${issue!.path.join('.')}: ${issue!.message}`);
+    }
+    if (spec.data.freeze === true && spec.data.volumes !== true) {
+      return refuse('invalid', 'spec.freeze: needs spec.volumes');
+    }
+    if (spec.data.volumes === true && !speaks(store.view, 'volume-schedules')) {
+      const remedy = 'upgrade all peers, then run skein upgrade finish';
+      return refuse('invalid', `spec.volumes: older peers would leave the volumes out: ${remedy}`);
     }
     const value = JSON.stringify({ ...spec.data, setAtMs: clock.wallMs() });
     const refusal = await write({ type: 'put', key: scheduleKey, value }, request);

@@ -42,7 +42,9 @@ export interface ResourceParts {
   readonly ties: Pick<Ties, 'zones'>;
   readonly logSearch: PeerParts['logSearch'];
   /** Undefined at a witness. */
-  readonly work: Pick<Work, 'fronts' | 'place' | 'images' | 'volumes' | 'probe'> | undefined;
+  readonly work:
+    | Pick<Work, 'fronts' | 'place' | 'images' | 'volumes' | 'driver' | 'probe'>
+    | undefined;
 }
 
 export interface ResourcePorts extends TokenPorts, RotationPorts {

@@ -13,21 +13,23 @@ import type {
   ExtraResource,
   ExtraStream,
 } from '../../api/extra-resources.ts';
-import { fillVolume, packVolume } from '../../node/containers/volumes/disk/volume-archive.ts';
+import { fillVolume } from '../../node/containers/volumes/disk/volume-archive.ts';
 import type { VolumeFilling } from '../../node/containers/volumes/disk/volume-archive.ts';
 import type { Objects } from '../../objects/objects.ts';
-import { attendedStream } from '../backup/attended-stream.ts';
+import { readVolume } from '../backup/volume-reading.ts';
 import type { Work } from '../peer-parts.ts';
 import { apiVersion, refuse } from './extra-replies.ts';
 
 const KIND = 'VolumeData';
-/** A reader that takes nothing for this long is cut off. */
-const UNREAD_MS = 60_000;
+/** Tells clients that `spec.freeze` was obeyed. Peers of 0.2.0 ignore that field. */
+const FROZEN_TYPE = 'application/octet-stream; frozen=true';
 
 const spec = z.object({
   /** The pod, and the name that the volume has in it. */
   pod: z.string(),
   volume: z.string(),
+  /** Freezes the containers that use the volume while it is read. */
+  freeze: z.boolean().default(false),
   /** Absent to read all of it. */
   piece: z
     .object({
@@ -46,7 +48,7 @@ interface VolumeDataParts {
   readonly objects: Pick<Objects, 'view'>;
   readonly mesh: Pick<Mesh, 'self' | 'memberNamed'>;
   /** Undefined at a witness. */
-  readonly work: Pick<Work, 'volumes'> | undefined;
+  readonly work: Pick<Work, 'volumes' | 'driver'> | undefined;
   readonly clock: Clock;
 }
 
@@ -80,7 +82,7 @@ export function volumeData({ objects, mesh, work, clock }: VolumeDataParts): Ext
   }: ExtraRequest): Promise<Result<ExtraReply | ExtraStream | ExtraReferral>> => {
     const asked = spec.safeParse(body['spec']);
     if (!asked.success) return refuse('invalid', `spec: ${z.prettifyError(asked.error)}`);
-    const { pod: name, volume, piece } = asked.data;
+    const { pod: name, volume, piece, freeze } = asked.data;
     const pod = objects.view.get('Pod', namespace, name);
     const node = pod?.spec?.nodeName ?? '';
     const member = mesh.memberNamed(node);
@@ -93,16 +95,22 @@ export function volumeData({ objects, mesh, work, clock }: VolumeDataParts): Ext
         ? refuse('not-found', `the peer of node ${node} does not say where its API is`)
         : ok({ elsewhere: api });
     }
-    const path = await work?.volumes.findPath(pod.metadata?.uid ?? '', volume);
-    if (path === undefined) {
+    const podUid = pod.metadata?.uid ?? '';
+    const path = await work?.volumes.findPath(podUid, volume);
+    if (work === undefined || path === undefined) {
       return refuse(
         'not-found',
         `pod ${namespace}/${name} has no volume "${volume}" with files here`,
       );
     }
-    return piece === undefined
-      ? ok({ stream: attendedStream(packVolume(path), clock, UNREAD_MS) })
-      : fill(path, piece);
+    if (piece !== undefined) return fill(path, piece);
+    const files = await readVolume(
+      { ...work, view: objects.view, clock },
+      { podUid, volume, freeze },
+    );
+    return files.ok
+      ? ok({ stream: files.value, ...(freeze && { contentType: FROZEN_TYPE }) })
+      : files;
   };
 
   return {

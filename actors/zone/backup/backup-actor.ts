@@ -1,21 +1,21 @@
 // The duty that makes the backups of the schedule, at one peer that holds the cluster's keys.
 //
-//   waiting --period without a backup--> making --whole--> older ones removed --> waiting
+//   waiting --period without a backup--> making --whole, with its volumes--> older ones removed --> waiting
 //      ^                                   '--failed--> noted for `skein doctor`, tried again soon --'
 //
 // Its name is noted before it is written. If this peer dies before it tells that it is whole, the next one finds it there.
 // It waits for nobody but the place itself, so one that cannot be reached harms nothing else.
 
 import type { KeyValue, Store, TransactionResult } from '../../../consensus/index.ts';
-import type { Actor, Context, Result } from '../../../runtime/index.ts';
+import type { Actor, Clock, Context, Result } from '../../../runtime/index.ts';
 import { asSkeinError, failed, ok, SkeinError } from '../../../runtime/index.ts';
-import type { Objects } from '../../objects/objects.ts';
+import type { Objects, ObjectWrite } from '../../objects/objects.ts';
 import { inNameOf } from '../../objects/store/object-store.ts';
 import type { DutyDefinition, Fence } from '../duties/duty.ts';
 import { WORK_SUPERVISION, fenceCompare, workName } from '../duties/duty.ts';
 import type { BackupLabel } from './backup-file.ts';
 import type { BackupLock } from './backup-lock.ts';
-import type { BucketAccess, OpenBackupPlace } from './backup-place.ts';
+import type { BackupPlace, BucketAccess, OpenBackupPlace } from './backup-place.ts';
 import {
   BACKUP_DUTY,
   fileName,
@@ -27,6 +27,8 @@ import {
   waitMs,
 } from './backup-schedule.ts';
 import type { BackupReport, BackupSchedule, MadeBackup } from './backup-schedule.ts';
+import { saveVolumes } from './volume-backups.ts';
+import type { ReadClaim } from './volume-backups.ts';
 
 /** After a failure it is tried again after this time, and each time after twice as long. */
 const AGAIN_MS = 5_000;
@@ -41,13 +43,14 @@ export interface BackupWork {
     lock: BackupLock,
   ) => Promise<Result<{ readonly label: BackupLabel; readonly bytes: AsyncIterable<Uint8Array> }>>;
   readonly open: OpenBackupPlace;
+  readonly readClaim: ReadClaim;
   /** The name of this peer. */
   readonly name: string;
 }
 
 interface BackupArguments extends BackupWork {
   readonly store: Store;
-  readonly objects: Pick<Objects, 'view'>;
+  readonly objects: Pick<Objects, 'view' | 'write'>;
   readonly fence: Fence;
 }
 
@@ -71,6 +74,7 @@ interface BackupState extends BackupArguments {
   readonly stop: () => void;
 }
 
+const BEHALF = { type: 'duty', duty: BACKUP_DUTY } as const;
 const LOOK: BackupMessage = { type: 'look' };
 
 function look(state: BackupState, ctx: Context<BackupMessage>): BackupState {
@@ -84,7 +88,7 @@ function look(state: BackupState, ctx: Context<BackupMessage>): BackupState {
     return state;
   }
   ctx.run(
-    (signal) => make(state, kv, schedule, signal),
+    (signal) => make(state, kv, schedule, { clock: ctx.clock, signal }),
     (outcome) => ({ type: 'done', schedule: kv, outcome }),
   );
   return { ...state, isBusy: true };
@@ -99,38 +103,58 @@ function note(
   const same = { target: 'mod', key: scheduleKey, is: '=', to: schedule.modRevision } as const;
   const put = { type: 'put', key: reportKey, value: JSON.stringify(report) } as const;
   const transaction = { compare: [fenceCompare(fence), same], success: [put] };
-  return store.transact(transaction, inNameOf({ type: 'duty', duty: BACKUP_DUTY }));
+  return store.transact(transaction, inNameOf(BEHALF));
 }
 
 async function make(
   work: BackupArguments,
   kv: KeyValue,
-  { to, keep, lock, secret }: BackupSchedule,
-  signal: AbortSignal,
+  schedule: BackupSchedule,
+  { clock, signal }: { readonly clock: Clock; readonly signal: AbortSignal },
 ): Promise<Result<MadeBackup>> {
-  const { take, open, objects, store, name: by } = work;
+  const { open, objects, store, fence, readClaim } = work;
   try {
-    const place = open(to, accessIn(objects, secret), signal);
+    const place = open(schedule.to, accessIn(objects, schedule.secret), signal);
     const begun = reportIn(store.view)?.making;
-    if (begun !== undefined) {
-      if ((await place.list()).includes(begun.name)) return ok(begun);
-      // Some buckets forbid it, which only leaves them fuller.
-      await place.clear(begun.name).catch(() => undefined);
+    const isWritten = begun !== undefined && (await place.list()).includes(begun.name);
+    if (isWritten && begun.label === undefined) return ok(begun);
+    // Some buckets forbid it, which only leaves them fuller.
+    if (begun !== undefined) await place.clear(begun.name).catch(() => undefined);
+    // Missing volumes are added until the next backup is due.
+    const isResumed = isWritten && waitMs(schedule, { madeAtMs: begun.atMs }, clock.wallMs()) > 0;
+    const made = isResumed ? ok(begun) : await writeState(work, kv, schedule, place);
+    if (!made.ok) return made;
+    const { name, label } = made.value;
+    if (label !== undefined) {
+      const also = { compare: [fenceCompare(fence)], success: [] };
+      const write = (one: ObjectWrite) => objects.write([one], also, BEHALF);
+      const { view } = objects;
+      await saveVolumes({ name, label, schedule, place, view, readClaim, write, signal });
     }
-    const taken = await take(lock);
-    if (!taken.ok) return taken;
-    const { cluster, createdAt } = taken.value.label;
-    const atMs = Date.parse(createdAt);
-    const making = { name: fileName(cluster, atMs), atMs };
-    const noted = await note(work, kv, { ...reportIn(store.view), making, by });
-    if (!noted.ok) return noted;
-    if (!noted.value.succeeded) return failed(overtaken());
-    await place.write(making.name, taken.value.bytes);
-    for (const old of outdated(await place.list(), cluster, keep)) await place.remove(old);
-    return ok(making);
+    const cluster = name.slice(0, name.lastIndexOf('-'));
+    for (const old of outdated(await place.list(), cluster, schedule.keep)) await place.remove(old);
+    return made;
   } catch (error) {
     return failed(asSkeinError(error));
   }
+}
+
+async function writeState(
+  work: BackupArguments,
+  kv: KeyValue,
+  { lock, volumes }: BackupSchedule,
+  place: BackupPlace,
+): Promise<Result<MadeBackup>> {
+  const taken = await work.take(lock);
+  if (!taken.ok) return taken;
+  const { label, bytes } = taken.value;
+  const atMs = Date.parse(label.createdAt);
+  const making = { name: fileName(label.cluster, atMs), atMs, ...(volumes === true && { label }) };
+  const noted = await note(work, kv, { ...reportIn(work.store.view), making, by: work.name });
+  if (!noted.ok) return noted;
+  if (!noted.value.succeeded) return failed(overtaken());
+  await place.write(making.name, bytes);
+  return ok(making);
 }
 
 const overtaken = (): SkeinError =>
@@ -194,11 +218,12 @@ const backupActor: Actor<BackupMessage, BackupState, BackupArguments> = {
 
 export const backupDuty = (
   store: Store,
-  objects: Pick<Objects, 'view'>,
+  objects: BackupArguments['objects'],
   work: BackupWork,
 ): DutyDefinition => ({
   name: BACKUP_DUTY,
-  writes: {},
+  // For claims that no pod has mounted.
+  writes: { Pod: ['create', 'delete'] },
   need: {
     exists: () => scheduleIn(store.view) !== undefined && work.isFit(),
     watch: (changed) => {

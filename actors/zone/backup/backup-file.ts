@@ -194,6 +194,8 @@ const damaged = (path: string, offset: number, what: string, cause?: unknown): S
     cause,
   );
 
-/** The file with the data of a claim, in a folder beside the backup. */
+/** The folder beside a backup that has the data of its claims. */
+export const volumeFolder = (backup: string): string => `${backup}.volumes`;
+
 export const volumeFile = (backup: string, namespace: string, claim: string): string =>
-  `${backup}.volumes/${namespace}.${claim}`;
+  `${volumeFolder(backup)}/${namespace}.${claim}`;

@@ -12,9 +12,11 @@ export interface BucketAccess {
 
 /** Everything rejects with a sentence for people. */
 export interface BackupPlace {
-  /** The file has its name only when it is whole. */
+  /** The file has its name only when it is whole. The name may begin with one folder. */
   readonly write: (name: string, bytes: AsyncIterable<Uint8Array>) => Promise<void>;
-  readonly list: () => Promise<readonly string[]>;
+  /** The names at the top, or those in a folder. A missing folder has none. */
+  readonly list: (folder?: string) => Promise<readonly string[]>;
+  /** Removes a backup, and before it the folder with its volumes. */
   readonly remove: (name: string) => Promise<void>;
   /** Takes away what is left of a file whose writer died; nothing may be. */
   readonly clear: (name: string) => Promise<void>;

@@ -6,6 +6,7 @@
 import { z } from 'zod';
 import type { StoreView } from '../../../consensus/index.ts';
 import type { RecordRule } from '../../objects/proposed-writes.ts';
+import type { BackupLabel } from './backup-file.ts';
 import { backupLock } from './backup-lock.ts';
 
 export const BACKUP_DUTY = 'backup';
@@ -30,6 +31,10 @@ export const backupSchedule = z.object({
   /** How many are kept. */
   keep: z.number().int().min(1).max(KEPT_LIMIT),
   lock: backupLock,
+  /** Whether the files of all claims are saved too. From format level 3 on. */
+  volumes: z.boolean().optional(),
+  /** Whether the containers that use a claim are frozen while it is read. */
+  freeze: z.boolean().optional(),
   /** The Secret with what a bucket asks for, as NAMESPACE/NAME. */
   secret: z
     .string()
@@ -43,6 +48,8 @@ export type BackupSchedule = z.infer<typeof backupSchedule>;
 export interface MadeBackup {
   readonly name: string;
   readonly atMs: number;
+  /** Only with volumes, whose files carry it too. */
+  readonly label?: BackupLabel;
 }
 
 export interface BackupReport {
@@ -80,7 +87,11 @@ const periodOf = ({ everySeconds, atSeconds }: Rhythm, atMs: number): number =>
   Math.floor((atMs / 1_000 - atSeconds) / everySeconds);
 
 /** How long until the next one is due: 0 if the present period has none yet. */
-export function waitMs(rhythm: Rhythm, report: BackupReport | undefined, nowMs: number): number {
+export function waitMs(
+  rhythm: Rhythm,
+  report: Pick<BackupReport, 'madeAtMs'> | undefined,
+  nowMs: number,
+): number {
   const period = periodOf(rhythm, nowMs);
   if (report?.madeAtMs === undefined || periodOf(rhythm, report.madeAtMs) < period) return 0;
   return ((period + 1) * rhythm.everySeconds + rhythm.atSeconds) * 1_000 - nowMs;

@@ -11,6 +11,7 @@ import { letGoTo, logNameText } from '../../../objects/logs/log-inbox.ts';
 import type { LogInbox, LogName } from '../../../objects/logs/log-inbox.ts';
 import type { LetGo } from '../../../objects/logs/rotated-files.ts';
 import { createBuiltInImporter } from './built-in-image.ts';
+import { freezeContainers } from './container-freezer.ts';
 import { createContainerdClient } from './containerd-client.ts';
 import { createContainerdContent } from './containerd-content.ts';
 import { createCriClient } from './cri-client.ts';
@@ -135,6 +136,7 @@ export function createCriContainerDriver(options: CriDriverOptions): ContainerDr
         ? streams.connect(held.id, port)
         : notHere(`running pod ${uid}`);
     },
+    freeze: freezeContainers,
     usage: () => readUsage(client, owner),
     diskUsage: async (uid) => {
       const [held] = table.sandboxes.of(uid);

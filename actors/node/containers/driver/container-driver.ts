@@ -179,6 +179,14 @@ export interface ContainerDriver {
    * pods have no network of their own.
    */
   readonly connect?: (podUid: string, port: number) => Promise<Result<Duplex>>;
+  /**
+   * Suspends all processes of these containers until `thaw`, which throws if they were thawed earlier because the
+   * timeout had passed. Absent where that is not possible.
+   */
+  readonly freeze?: (
+    ids: readonly string[],
+    timeoutMs: number,
+  ) => Promise<{ readonly thaw: () => Promise<void> }>;
   /** For all running containers. */
   readonly usage: () => Promise<readonly ContainerUsage[]>;
   /**

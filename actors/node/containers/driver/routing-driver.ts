@@ -65,6 +65,7 @@ export function createRoutingDriver(
     run: (id, command, limitMs) => owner((driver) => runCommand(driver, id, command, limitMs)),
     attach: (id, stdin) => owner((driver) => driver.attach(id, stdin)),
     ...(engine.connect === undefined ? {} : { connect: engine.connect }),
+    ...(engine.freeze === undefined ? {} : { freeze: engine.freeze }),
     usage: async () => (await Promise.all([processes.usage(), engine.usage()])).flat(),
     diskUsage: async (podUid) => {
       const used = [processes, engine].map(

@@ -1,5 +1,6 @@
-// Finds machines that lack the program or the module for volumes which the zone uses, and volumes that wait for a lost machine.
+// Finds machines that lack the program or the module for volumes which the zone uses, and volumes on lost machines.
 
+import { lostClaimRemedy } from '../../../objects/storage/lost-claims.ts';
 import { sayingOff } from '../../../objects/storage/volume-holders.ts';
 import { VOLUME_PACKAGES } from '../../../objects/storage/volume-packages.ts';
 import type { Check } from '../finding.ts';
@@ -37,3 +38,17 @@ export const heldVolumeCheck: Check = ({ heldVolumes = [] }) =>
     sentence: `volume ${volume} is still mounted on ${node}, which does not answer: other pods wait for it`,
     remedy: `make sure that the machine is off, then ${sayingOff(volume, node, hasNode)}`,
   }));
+
+export const lostClaimCheck: Check = ({ peers, localClaims = [] }) => {
+  const missing = new Set(peers.flatMap(({ machine }) => machine?.missingVolumes ?? []));
+  return localClaims
+    .filter(({ isMember, volume }) => !isMember || missing.has(volume))
+    .map((lost) => ({
+      check: 'volumes',
+      severity: 'fault',
+      peers: [lost.node],
+      about: lost.volume,
+      sentence: `the data of claim ${lost.namespace}/${lost.claim} was on ${lost.node}, which was ${lost.isMember ? 'replaced' : 'removed'}: its pods cannot start`,
+      remedy: lostClaimRemedy(lost),
+    }));
+};

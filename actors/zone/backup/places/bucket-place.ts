@@ -3,6 +3,7 @@
 //   up to one part: PUT          more: begin --> PUT each part --> complete, or abort
 
 import { AwsClient } from 'aws4fetch';
+import { volumeFolder } from '../backup-file.ts';
 import type { BackupPlace, BucketAccess } from '../backup-place.ts';
 
 /** S3 takes no smaller ones, but for the last. */
@@ -23,26 +24,35 @@ export function bucketPlace(to: string, access: BucketAccess, signal: AbortSigna
   const folder = pathname.replace(/^\/|\/$/g, '');
   const prefix = folder === '' ? '' : `${folder}/`;
   const ask = createAsk(bucket, access, signal);
+  const list: BackupPlace['list'] = async (inside) => {
+    const start = inside === undefined ? prefix : `${prefix}${inside}/`;
+    const names: string[] = [];
+    // A thousand at a time.
+    for (let next: string | undefined = ''; next !== undefined;) {
+      const page: Record<string, string> = next === '' ? {} : { 'continuation-token': next };
+      const { text } = await ask('GET', '', { 'list-type': '2', prefix: start, ...page });
+      for (const [, key] of text.matchAll(/<Key>([^<]*)<\/Key>/g)) {
+        names.push(plain(key!).slice(start.length));
+      }
+      next = /<NextContinuationToken>([^<]+)/.exec(text)?.[1];
+    }
+    return names;
+  };
   return {
     write: (name, bytes) => upload(ask, prefix + name, bytes),
-    list: async () => {
-      const names: string[] = [];
-      // A thousand at a time.
-      for (let next: string | undefined = ''; next !== undefined;) {
-        const page: Record<string, string> = next === '' ? {} : { 'continuation-token': next };
-        const { text } = await ask('GET', '', { 'list-type': '2', prefix, ...page });
-        for (const [, key] of text.matchAll(/<Key>([^<]*)<\/Key>/g)) {
-          names.push(plain(key!).slice(prefix.length));
-        }
-        next = /<NextContinuationToken>([^<]+)/.exec(text)?.[1];
-      }
-      return names;
+    list,
+    remove: async (name) => {
+      const volumes = volumeFolder(name);
+      for (const file of await list(volumes)) await ask('DELETE', `${prefix}${volumes}/${file}`);
+      await ask('DELETE', prefix + name);
     },
-    remove: async (name) => void (await ask('DELETE', prefix + name)),
     clear: async (name) => {
       const { text } = await ask('GET', '', { uploads: '', prefix: prefix + name });
-      for (const [, uploadId] of text.matchAll(/<UploadId>([^<]*)/g)) {
-        await ask('DELETE', prefix + name, { uploadId: plain(uploadId!) });
+      // The uploads of its volumes have longer keys.
+      for (const upload of text.split('<Upload>')) {
+        const key = plain(/<Key>([^<]*)/.exec(upload)?.[1] ?? prefix + name);
+        const uploadId = /<UploadId>([^<]*)/.exec(upload)?.[1];
+        if (uploadId !== undefined) await ask('DELETE', key, { uploadId: plain(uploadId) });
       }
     },
   };

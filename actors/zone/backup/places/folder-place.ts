@@ -1,9 +1,10 @@
 // Keeps backups in a directory of this machine, which may be mounted from elsewhere.
 
-import { createWriteStream } from 'node:fs';
-import { readdir, rename, rm, stat } from 'node:fs/promises';
-import { join } from 'node:path';
+import { createWriteStream, existsSync } from 'node:fs';
+import { mkdir, readdir, rename, rm, stat } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
+import { volumeFolder } from '../backup-file.ts';
 import type { BackupPlace } from '../backup-place.ts';
 
 export function folderPlace(directory: string, signal: AbortSignal): BackupPlace {
@@ -19,6 +20,7 @@ export function folderPlace(directory: string, signal: AbortSignal): BackupPlace
       await assertThere();
       const draft = draftOf(name);
       try {
+        await mkdir(dirname(draft), { recursive: true, mode: 0o700 });
         const file = createWriteStream(draft, { mode: 0o600, flush: true });
         await pipeline(bytes, file, { signal });
         await rename(draft, join(directory, name));
@@ -27,11 +29,15 @@ export function folderPlace(directory: string, signal: AbortSignal): BackupPlace
         throw error;
       }
     },
-    list: async () => {
+    list: async (folder = '') => {
       await assertThere();
-      return readdir(directory);
+      const path = join(directory, folder);
+      return existsSync(path) ? readdir(path) : [];
     },
-    remove: (name) => rm(join(directory, name)),
+    remove: async (name) => {
+      await rm(join(directory, volumeFolder(name)), { recursive: true, force: true });
+      await rm(join(directory, name));
+    },
     clear: (name) => rm(draftOf(name), { force: true }),
   };
 }

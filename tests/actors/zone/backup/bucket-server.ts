@@ -78,7 +78,7 @@ export async function startBucketServer(secret: string): Promise<BucketServer> {
         const start = `${key}${searchParams.get('prefix')}`;
         if (searchParams.has('uploads')) {
           const ids = [...uploads.keys()].filter((id) => id.startsWith(`upload of ${start}`));
-          return [200, ids.map((id) => `<UploadId>${id}</UploadId>`).join('')];
+          return [200, ids.map((id) => `<Upload><UploadId>${id}</UploadId></Upload>`).join('')];
         }
         const found = [...objects.keys()].filter((name) => name.startsWith(start)).sort();
         const from = Number(searchParams.get('continuation-token') ?? 0);

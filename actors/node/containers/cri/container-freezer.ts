@@ -1,0 +1,78 @@
+// Freezes containers through their cgroups. A separate process thaws them in time, even if this peer is killed.
+
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, readFileSync } from 'node:fs';
+import { setTimeout as delay } from 'node:timers/promises';
+import { SkeinError } from '../../../../runtime/index.ts';
+import { containedProcesses } from './fence/pod-processes.ts';
+
+const ROOT = '/sys/fs/cgroup';
+const V1 = { file: 'freezer.state', on: 'FROZEN', off: 'THAWED', state: 'freezer.state' };
+const V2 = { file: 'cgroup.freeze', on: '1', off: '0', state: 'cgroup.events' };
+const IS_FROZEN = /^(FROZEN|frozen 1)$/m;
+const POLL_INTERVAL_MS = 10;
+
+/** Arguments: seconds, the value that freezes, the value that thaws, and the files. The end of its input also thaws. */
+const WATCHDOG = `
+seconds=$1 on=$2 off=$3; shift 3
+trap 'for file; do echo "$off" >"$file"; done' EXIT; trap 'exit 1' HUP INT TERM
+for file; do echo "$on" >"$file" || exit; done
+timeout "$seconds" cat`;
+
+export interface Freeze {
+  /** Throws if the containers were thawed before, because the time was up. */
+  readonly thaw: () => Promise<void>;
+}
+
+function cgroupsOf(ids: readonly string[], isUnified: boolean): readonly string[] {
+  const pattern = isUnified ? /^0::(.*)$/m : /^\d+:freezer:(.*)$/m;
+  return ids.map((id) => {
+    const [pid] = containedProcesses([id]);
+    const listed = pid === undefined ? '' : readFileSync(`/proc/${pid}/cgroup`, 'latin1');
+    // Only the container's own cgroup, never one that it shares.
+    const path = pattern.exec(listed)?.[1]?.match(new RegExp(`^.*?${id}[^/]*`))?.[0];
+    if (path !== undefined) return `${ROOT}${isUnified ? '' : '/freezer'}${path}`;
+    throw new SkeinError('unsupported', `container ${id} has no cgroup that can be frozen`);
+  });
+}
+
+/** Resolves when no process of these containers runs any more. */
+export async function freezeContainers(ids: readonly string[], timeoutMs: number): Promise<Freeze> {
+  const isUnified = existsSync(`${ROOT}/cgroup.controllers`);
+  const { file, on, off, state } = isUnified ? V2 : V1;
+  const cgroups = cgroupsOf(ids, isUnified);
+  const seconds = String(timeoutMs / 1_000);
+  const files = cgroups.map((cgroup) => `${cgroup}/${file}`);
+  const watchdog = spawn('sh', ['-c', WATCHDOG, 'sh', seconds, on, off, ...files], {
+    detached: true,
+    stdio: ['pipe', 'ignore', 'ignore'],
+  });
+  watchdog.stdin.on('error', () => undefined);
+  await once(watchdog, 'spawn');
+  const exited = once(watchdog, 'exit');
+  const isFrozen = (cgroup: string): boolean =>
+    IS_FROZEN.test(readFileSync(`${cgroup}/${state}`, 'latin1'));
+  try {
+    while (!cgroups.every(isFrozen)) {
+      if (watchdog.exitCode !== null || watchdog.signalCode !== null) {
+        throw new SkeinError('unavailable', `cannot freeze the cgroups ${cgroups.join(', ')}`);
+      }
+      await delay(POLL_INTERVAL_MS);
+    }
+  } catch (error) {
+    watchdog.stdin.end();
+    throw error;
+  }
+  return {
+    thaw: async () => {
+      watchdog.stdin.end();
+      const [code] = await exited;
+      if (code === 0) return;
+      throw new SkeinError(
+        'timeout',
+        `the volume was not read within the ${seconds} s of a freeze`,
+      );
+    },
+  };
+}

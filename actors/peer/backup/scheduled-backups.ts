@@ -1,0 +1,135 @@
+// What the backup duty needs of its peer: the state of the zone, and the files of claims from any node.
+
+import { addAbortSignal } from 'node:stream';
+import { randomUuid, SkeinError, wait } from '../../../runtime/index.ts';
+import type { Random, Result } from '../../../runtime/index.ts';
+import type { Stored } from '../../kinds/kinds.ts';
+import { isConditionTrue } from '../../kinds/meta/conditions.ts';
+import { isPodActive } from '../../kinds/pod/pod-status.ts';
+import { hash32 } from '../../kinds/values/stable-hash.ts';
+import { prepareCreate } from '../../kinds/write-preparation.ts';
+import { deletionOf } from '../../objects/finalizers.ts';
+import type { ObjectView } from '../../objects/objects.ts';
+import { holderPod } from '../../objects/storage/holder-pod.ts';
+import { claimNameOf, claimNamesOf, nodeOfLocalVolume } from '../../objects/volume-claims.ts';
+import type { BackupWork } from '../../zone/backup/backup-actor.ts';
+import { openBackupPlace } from '../../zone/backup/places/open-place.ts';
+import type { ClaimReading } from '../../zone/backup/volume-backups.ts';
+import type { OpenedParts, Work } from '../peer-parts.ts';
+import { takeBackup } from './backup-source.ts';
+import type { BackupSource } from './backup-source.ts';
+import { readVolume, VOLUME_PROTOCOL } from './volume-reading.ts';
+
+/** Volumes may have to be attached and checked first. */
+const MOUNT_TIMEOUT_MS = 180_000;
+const POLL_INTERVAL_MS = 250;
+
+export interface ScheduledBackupOptions extends BackupSource {
+  readonly parts: OpenedParts;
+  /** The name of this peer. */
+  readonly name: string;
+  /** Undefined at a witness, and while the peer starts. */
+  readonly work: () => Work | undefined;
+  readonly random: Random;
+}
+
+export const scheduledBackups = (options: ScheduledBackupOptions): BackupWork => ({
+  isFit: () => options.authority() !== undefined,
+  take: (lock) => takeBackup(options, lock),
+  open: openBackupPlace,
+  readClaim: (reading) => readClaim(options, reading),
+  name: options.name,
+});
+
+function valueOf<T>(result: Result<T>): T {
+  if (!result.ok) throw result.error;
+  return result.value;
+}
+
+const hasMounted = (pod: Stored<'Pod'> | undefined): pod is Stored<'Pod'> =>
+  pod !== undefined &&
+  isPodActive(pod) &&
+  (pod.status?.phase === 'Running' ||
+    isConditionTrue(pod.status?.conditions, 'PodReadyToStartContainers'));
+
+async function* readClaim(
+  options: ScheduledBackupOptions,
+  reading: ClaimReading,
+): AsyncGenerator<Uint8Array> {
+  const { view } = options.parts.objects;
+  const { namespace = '', name = '', uid = '' } = reading.claim.metadata ?? {};
+  // Always the same name, so that the next attempt removes the holder of a peer that died.
+  const holder = `skein-holds-${hash32(uid).toString(16)}`;
+  const user = view
+    .list('Pod', namespace)
+    .filter((pod) => claimNamesOf(pod).includes(name) && hasMounted(pod))
+    .find(({ spec }) => isAlive(options, spec?.nodeName ?? ''));
+  try {
+    yield* readFrom(options, user ?? (await startHolder(options, reading, holder)), reading);
+  } finally {
+    const left = view.get('Pod', namespace, holder);
+    if (left !== undefined) await reading.write(deletionOf('Pod', left, options.clock.wallMs()));
+  }
+}
+
+const isAlive = ({ name, parts }: ScheduledBackupOptions, node: string): boolean =>
+  node === name || parts.mesh.memberNamed(node)?.status === 'alive';
+
+function nodeOfClaim(view: ObjectView, { spec }: ClaimReading['claim']): string | undefined {
+  const volume = view.get('PersistentVolume', '', spec?.volumeName ?? '');
+  return volume && nodeOfLocalVolume(volume);
+}
+
+async function startHolder(
+  options: ScheduledBackupOptions,
+  { claim, write, signal }: ClaimReading,
+  name: string,
+): Promise<Stored<'Pod'>> {
+  const { parts, clock, random } = options;
+  const { view } = parts.objects;
+  const { namespace = '', name: claimName = '' } = claim.metadata ?? {};
+  const node = nodeOfClaim(view, claim);
+  if (node !== undefined && !isAlive(options, node)) {
+    throw new SkeinError('unavailable', `its data is on node ${node}, which cannot be reached`);
+  }
+  const manifest = holderPod({ name, namespace, claim: claimName, isReadOnly: true, node });
+  const prepared = prepareCreate('Pod', manifest, {
+    nowMs: clock.wallMs(),
+    uid: randomUuid(random),
+  });
+  if (!prepared.ok) throw new SkeinError('invalid', prepared.message);
+  valueOf(await write({ type: 'create', kind: 'Pod', object: prepared.object }));
+  const deadlineMs = clock.monotonicMs() + MOUNT_TIMEOUT_MS;
+  while (clock.monotonicMs() < deadlineMs && !signal.aborted) {
+    const pod = view.get('Pod', namespace, name);
+    if (hasMounted(pod)) return pod;
+    await wait(clock, POLL_INTERVAL_MS);
+  }
+  throw new SkeinError(
+    'timeout',
+    `pod ${name} did not mount it: see skein get events -n ${namespace}`,
+  );
+}
+
+async function* readFrom(
+  { parts: { mesh, objects }, name, work, clock }: ScheduledBackupOptions,
+  pod: Stored<'Pod'>,
+  { claim, freeze, signal }: ClaimReading,
+): AsyncGenerator<Uint8Array> {
+  const { nodeName: node = '', volumes = [] } = pod.spec ?? {};
+  const volume = volumes.find((one) => claimNameOf(pod, one) === claim.metadata?.name)?.name ?? '';
+  const request = { podUid: pod.metadata?.uid ?? '', volume, freeze };
+  const own = node === name ? work() : undefined;
+  if (own !== undefined) {
+    const files = await readVolume({ ...own, view: objects.view, clock }, request);
+    return yield* addAbortSignal(signal, valueOf(files));
+  }
+  try {
+    const peer = mesh.memberNamed(node)?.peer ?? '';
+    const stream = valueOf(await mesh.openStream(peer, VOLUME_PROTOCOL, request));
+    yield* addAbortSignal(signal, stream.end());
+  } catch (error) {
+    const why = `node ${node} did not send it (${(error as Error).message}); its peer log says why`;
+    throw new SkeinError('unavailable', why, {}, error);
+  }
+}

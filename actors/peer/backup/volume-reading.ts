@@ -1,0 +1,113 @@
+// Reads the files of a claim that a pod has mounted, as a tar stream: on this node, or on another over the mesh.
+
+import type { Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { z } from 'zod';
+import { failed, ok, SkeinError } from '../../../runtime/index.ts';
+import type { Clock, Logger, Result } from '../../../runtime/index.ts';
+import type { Stored } from '../../kinds/kinds.ts';
+import { isPodTerminal } from '../../kinds/pod/pod-status.ts';
+import { packVolume } from '../../node/containers/volumes/disk/volume-archive.ts';
+import type { ObjectView } from '../../objects/objects.ts';
+import { claimNameOf, claimNamesOf } from '../../objects/volume-claims.ts';
+import { sealedAuthorityKey } from '../../zone/admission/records.ts';
+import type { OpenedParts, Work } from '../peer-parts.ts';
+import { attendedStream } from './attended-stream.ts';
+
+export const VOLUME_PROTOCOL = '/skein/volume-files/1';
+/** A reader that takes nothing for this long is cut off. */
+const UNREAD_TIMEOUT_MS = 60_000;
+/** Shorter than the 30 s after which a liveness probe with default settings restarts a container. */
+const FREEZE_TIMEOUT_MS = 15_000;
+
+const requestSchema = z.object({
+  podUid: z.string(),
+  /** The name that the volume has in the pod. */
+  volume: z.string(),
+  freeze: z.boolean(),
+});
+
+export type VolumeRequest = z.infer<typeof requestSchema>;
+
+export interface VolumeSource extends Pick<Work, 'volumes' | 'driver'> {
+  readonly view: Pick<ObjectView, 'getByUid' | 'list'>;
+  readonly clock: Clock;
+}
+
+/** Errors: not-found (not mounted here), invalid (it cannot be frozen). */
+export async function readVolume(
+  source: VolumeSource,
+  { podUid, volume, freeze }: VolumeRequest,
+): Promise<Result<Readable>> {
+  const { volumes, driver, view, clock } = source;
+  const pod = view.getByUid('Pod', podUid);
+  const path = await volumes.findPath(podUid, volume);
+  if (pod === undefined || path === undefined) {
+    return failed(new SkeinError('not-found', `volume "${volume}" has no files on this node`));
+  }
+  const writers = freeze ? await writingContainers(source, pod, volume) : ok([]);
+  if (!writers.ok) return writers;
+  const files = async function* (): AsyncGenerator<Uint8Array> {
+    const ids = writers.value;
+    const frozen = ids.length === 0 ? undefined : await driver.freeze!(ids, FREEZE_TIMEOUT_MS);
+    try {
+      yield* packVolume(path);
+    } finally {
+      await frozen?.thaw();
+    }
+  };
+  return ok(attendedStream(files(), clock, UNREAD_TIMEOUT_MS));
+}
+
+/** The running containers of all pods that may write to the claim. */
+async function writingContainers(
+  { driver, view }: VolumeSource,
+  pod: Stored<'Pod'>,
+  volume: string,
+): Promise<Result<readonly string[]>> {
+  const refuse = (why: string): Result<never> =>
+    failed(new SkeinError('invalid', `its pods cannot be frozen: ${why}; leave out --freeze`));
+  const claim = claimNameOf(
+    pod,
+    pod.spec!.volumes!.find(({ name }) => name === volume)!,
+  );
+  const writers = view
+    .list('Pod', pod.metadata?.namespace)
+    .filter((other) => !isPodTerminal(other) && claimNamesOf(other).includes(claim ?? ''))
+    .filter(({ spec }) =>
+      spec?.containers.some(({ volumeMounts = [] }) => volumeMounts.length > 0),
+    );
+  const ids: string[] = [];
+  for (const { metadata, spec, status } of writers) {
+    if (spec?.nodeName !== pod.spec?.nodeName && status?.phase === 'Running') {
+      return refuse(`pod ${metadata?.name} uses the claim on another node`);
+    }
+    const containers = await driver.containers(metadata?.uid ?? '');
+    if (!containers.ok) return containers;
+    ids.push(...containers.value.filter(({ state }) => state === 'running').map(({ id }) => id));
+  }
+  return ids.length > 0 && driver.freeze === undefined ? refuse('they are processes') : ok(ids);
+}
+
+/** Only for peers that hold the cluster's keys: one of them makes the scheduled backups. */
+export function serveVolumes(
+  { mesh, store, objects: { view } }: OpenedParts,
+  work: Pick<Work, 'volumes' | 'driver'>,
+  { clock, log }: { readonly clock: Clock; readonly log: Logger },
+): void {
+  mesh.handleStream(VOLUME_PROTOCOL, (from, header, stream) => {
+    const send = async (): Promise<void> => {
+      if (store.view.get(sealedAuthorityKey(from)) === undefined) {
+        throw new SkeinError('forbidden', `peer ${from} does not hold the cluster's keys`);
+      }
+      const files = await readVolume({ ...work, view, clock }, requestSchema.parse(header));
+      if (!files.ok) throw files.error;
+      await pipeline(files.value, stream);
+    };
+    stream.on('error', () => undefined).resume();
+    send().catch((error: Error) => {
+      log.warn('failed to read a volume for a scheduled backup', { why: error.message });
+      stream.destroy(error);
+    });
+  });
+}

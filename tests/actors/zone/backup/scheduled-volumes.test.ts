@@ -1,0 +1,66 @@
+// The volumes of scheduled backups in a directory and in a bucket: retries, and removal with their backup.
+
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { lockFor, withPendingRestore } from '../../../../actors/index.ts';
+import type { BackupPlace } from '../../../../actors/zone/backup/backup-place.ts';
+import { openBackupPlace } from '../../../../actors/zone/backup/places/open-place.ts';
+import { saveVolumes } from '../../../../actors/zone/backup/volume-backups.ts';
+import type { VolumeBackup } from '../../../../actors/zone/backup/volume-backups.ts';
+import { ok } from '../../../../runtime/index.ts';
+import { startBucketServer } from './bucket-server.ts';
+
+const { signal } = new AbortController();
+const claim = (name: string, phase = 'Bound') => ({
+  metadata: { namespace: 'shop', name },
+  status: { phase },
+});
+
+async function check(place: BackupPlace): Promise<void> {
+  const read: string[] = [];
+  const schedule = { lock: await lockFor('a passphrase for tests') };
+  const save = (claims: readonly object[], broken = ''): Promise<void> =>
+    saveVolumes({
+      name: 'one.backup',
+      label: { cluster: 'c', zone: 'z', createdAt: '', revision: 1 },
+      schedule,
+      place,
+      view: { list: () => claims } as VolumeBackup['view'],
+      readClaim: async function* ({ claim: { metadata } }) {
+        read.push(metadata!.name!);
+        yield Buffer.from('files');
+        if (metadata?.name === broken) throw new Error('its node is down');
+      },
+      write: () => Promise.resolve(ok(undefined)),
+      signal,
+    });
+  await place.write('one.backup', Readable.from([Buffer.from('state')]));
+  const claims = [claim('a'), claim('b'), claim('unbound', 'Pending')];
+  await assert.rejects(save(claims, 'a'), /lacks the data of shop\/a: its node is down$/);
+  assert.deepEqual(await place.list('one.backup.volumes'), ['shop.b']);
+  await save(claims);
+  assert.deepEqual(read, ['a', 'b', 'a']);
+  assert.deepEqual(await place.list('one.backup.volumes'), ['shop.a', 'shop.b']);
+  await assert.rejects(save([withPendingRestore(claim('c'))]), /shop\/c: it waits/);
+  await place.remove('one.backup');
+  assert.deepEqual(await place.list(), []);
+}
+
+describe('the volumes of a scheduled backup', () => {
+  it('are completed by the next attempt, and removed with it, in a directory', async () => {
+    const directory = mkdtempSync(join(tmpdir(), 'skein-place-'));
+    await check(openBackupPlace(directory, {}, signal)).finally(() =>
+      rmSync(directory, { recursive: true }),
+    );
+  });
+
+  it('and in a bucket', async () => {
+    const server = await startBucketServer('secret');
+    const keys = { AWS_ACCESS_KEY_ID: 'me', AWS_SECRET_ACCESS_KEY: 'secret' };
+    const access = { ...keys, AWS_ENDPOINT_URL: server.endpoint };
+    await check(openBackupPlace('s3://cellar/skein', access, signal)).finally(server.close);
+  });
+});
