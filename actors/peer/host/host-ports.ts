@@ -36,6 +36,7 @@ import type { MachineSurvey } from '../../node/doctor/machine-survey.ts';
 import type { Prepared } from './host-preparation.ts';
 import { hostMetrics } from './host-metrics.ts';
 import { hostPodNetwork } from './host-pod-network.ts';
+import { hostProbe } from './host-probe.ts';
 import { createHostProxy } from './host-proxy.ts';
 import { createHostVolumeDisk, createHostVolumeMounts } from './host-volumes.ts';
 import { sinceBootMs } from '../../node/containers/keeper/deadline.ts';
@@ -158,6 +159,7 @@ export function machinePorts({
         },
       }),
       ...(staticPods !== undefined && { staticPods: createStaticPodDirectory(staticPods) }),
+      probe: hostProbe(places.probe),
       files: createLocalPodFiles(`${podWorkDirectory(identity.peer, places.pods)}/files`),
     },
     ...(metrics !== undefined && { metrics }),

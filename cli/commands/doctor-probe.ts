@@ -1,0 +1,63 @@
+// `skein doctor --probe`: asks a peer to run real pods on nodes, and formats what they found.
+
+import { once } from 'node:events';
+import type { Client } from '../client.ts';
+import { isNotFound, refused } from '../failure.ts';
+
+interface ProbeStep {
+  readonly outcome: 'passed' | 'failed' | 'warning' | 'skipped';
+  readonly message: string;
+  readonly remedy?: string;
+}
+
+/** An object of kind Probe in skein.dev/v1. */
+export interface Probe {
+  readonly status: {
+    readonly passed: boolean;
+    readonly nodes: readonly { readonly name: string; readonly steps: readonly ProbeStep[] }[];
+    /** The nodes beyond the limit of one probe. */
+    readonly omitted: number;
+  };
+}
+
+/** The peer gives up on a node before this. */
+const PROBE_TIMEOUT_MS = 90_000;
+
+const MARKS = { passed: 'ok   ', failed: 'fault', warning: 'note ', skipped: 'skip ' } as const;
+
+/** Without `node`, the peer chooses up to ten. The peers remove their pods even if this command is interrupted. */
+export async function requestProbe(
+  client: Client,
+  node: string | undefined,
+  interrupted: AbortSignal,
+): Promise<Probe> {
+  const request = {
+    method: 'POST',
+    path: '/apis/skein.dev/v1/probes',
+    body: { apiVersion: 'skein.dev/v1', kind: 'Probe', spec: { node } },
+    timeoutMs: PROBE_TIMEOUT_MS,
+  };
+  const interruption = once(interrupted, 'abort').then(() => {
+    throw refused('Interrupted. The peers finish the probe and remove its pods.');
+  });
+  return Promise.race([client.json<Probe>(request), interruption]).catch((error: unknown) => {
+    if (!isNotFound(error)) throw error;
+    throw refused(
+      'This peer runs a version of Skein without the probe: upgrade it, or ask an upgraded one with --peer NAME.',
+    );
+  });
+}
+
+export function probeText({ status: { passed, nodes, omitted } }: Probe): string {
+  const lines = nodes.flatMap(({ name, steps }) =>
+    steps.map(
+      ({ outcome, message, remedy }) =>
+        `${MARKS[outcome]}  ${name}: ${message}${remedy === undefined ? '' : ` -> ${remedy}`}\n`,
+    ),
+  );
+  const more = omitted === 0 ? '' : `; ${omitted} more can be probed with --node NAME`;
+  const probed = nodes.filter(({ steps }) => steps[0]?.outcome !== 'skipped');
+  if (probed.length === 0) return `${lines.join('')}no node was probed\n`;
+  const subject = probed.length === 1 ? probed[0]!.name : `${probed.length} nodes`;
+  return `${lines.join('')}probe of ${subject}: ${passed ? 'passed' : 'failed'}${more}\n`;
+}
