@@ -51,3 +51,9 @@ export async function authenticate(
   const { audiences: _, ...user } = reviewed;
   return withAuthenticated(user);
 }
+
+/** The message for a request that was refused because it proved no identity. */
+export const whyAnonymous = ({ certificateExpiredAt }: ApiRequest): string =>
+  certificateExpiredAt === undefined
+    ? 'Unauthorized: send a client certificate or a bearer token of this cluster'
+    : `Unauthorized: the client certificate expired on ${certificateExpiredAt}; to get a new one, run \`skein kubeconfig > config\` on a machine of this cluster`;

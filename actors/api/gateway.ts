@@ -16,7 +16,7 @@ import { createMergedCatalog } from './aggregation/merged-catalog.ts';
 import type { AuditEntry } from './audit/audit-log.ts';
 import { createAuditLog } from './audit/audit-log.ts';
 import { followRequest } from './audit/audit-trail.ts';
-import { authenticate, isAnonymous } from './authentication.ts';
+import { authenticate, isAnonymous, whyAnonymous } from './authentication.ts';
 import { attributesOf } from './authorization/attributes.ts';
 import type { Attributes } from './authorization/attributes.ts';
 import { impersonated } from './authorization/impersonation.ts';
@@ -171,9 +171,7 @@ export function createGateway(options: GatewayOptions): Gateway {
     const { allowed, reason } = decision;
     entry.decision = decision;
     if (!allowed && isAnonymous(proven)) {
-      throw unauthorized(
-        'Unauthorized: send a client certificate or a bearer token of this cluster',
-      );
+      throw unauthorized(whyAnonymous(request));
     }
     if (!allowed) throw mayNot(user, asked, reason);
     return { user, route, asked };

@@ -54,6 +54,13 @@ export function createCertificateReader(authorities: () => ClientAuthorities): C
   };
 }
 
+/** When the client's certificate expired. Undefined unless TLS rejected it for that reason. */
+export function expiryOfRejected(socket: TLSSocket): string | undefined {
+  if (socket.authorized || String(socket.authorizationError) !== 'CERT_HAS_EXPIRED')
+    return undefined;
+  return socket.getPeerCertificate()?.valid_to;
+}
+
 function read(socket: TLSSocket, authorities: ClientAuthorities): Shown | undefined {
   if (!socket.authorized) return undefined;
   const { subject, issuer, raw } = socket.getPeerCertificate();

@@ -44,6 +44,8 @@ export interface ApiRequest {
   readonly readBody?: () => Promise<Uint8Array>;
   /** The user in the client certificate, after that was verified. */
   readonly certificateUser?: User | undefined;
+  /** When the client certificate expired, if it was rejected for that reason. */
+  readonly certificateExpiredAt?: string | undefined;
   /** The address that it came from, as far as known. */
   readonly from?: string | undefined;
   /** The zone that passed the request on, if one did. */

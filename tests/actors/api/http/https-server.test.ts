@@ -46,6 +46,18 @@ describe('the API over TLS', () => {
     assert.equal((await https.call({ path: PODS, identity: serving })).status, 401);
   });
 
+  it('says that a certificate has expired, and how to get a new one', async () => {
+    const identity = await https.authority.issue(
+      'CN=admin, O=system:masters',
+      'client',
+      [],
+      new Date(Date.now() - 60_000),
+    );
+    const { status, body } = await https.call({ path: PODS, identity });
+    assert.equal(status, 401);
+    assert.match(body, /client certificate expired on \w+ .* GMT; .*skein kubeconfig/);
+  });
+
   it('knows a user by a bearer token, and nobody without', async () => {
     assert.equal((await https.call({ path: PODS, headers: BEARER })).status, 200);
     assert.equal((await https.call({ path: PODS })).status, 401);
