@@ -68,6 +68,7 @@ export function spawnRouting(
     store,
     open: openServiceRange,
     rules: packets?.rules,
+    shell: packets?.shell,
     memory: { opened: new Set<string>(), shown: network.services },
   };
   system.spawn('added-ranges', addedRangesActor, added, supervision);

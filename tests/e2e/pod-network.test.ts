@@ -9,6 +9,7 @@ import { machinesOrSkip } from '../containerd/machine.ts';
 import { isReady, nodeOf, run, untilPods } from './cluster.ts';
 import { startMachineZone } from './machine-zone.ts';
 import type { MachineZone } from './machine-zone.ts';
+import { eventually } from './small-zone.ts';
 
 const manifest = (image: string): string => `
 apiVersion: apps/v1
@@ -63,6 +64,24 @@ describe('pods of machines whose engines have no network', function () {
         assert.equal(await fetchFrom(from, addressOf(to)), '1\n', `${from} to ${to}`);
       }
     }
+  });
+
+  it('reach each other again after another program has changed the kernel', async () => {
+    const [program = '', ...words] = zone.machineOf('peer-1').inside;
+    const shell = async (line: string): Promise<string> =>
+      (await run(program, [...words, 'sh', '-c', line])).out;
+    const state = (): Promise<string> =>
+      shell(
+        'cat /proc/sys/net/ipv4/ip_forward; ip route; ip route show table local dev lo; nft -s -t list table ip skein | sort',
+      );
+    const before = await state();
+    await shell(
+      'echo 0 > /proc/sys/net/ipv4/ip_forward; ip link del skein-mesh; ip link set skein-post down; ' +
+        'ip route flush table local dev lo root 10.0.0.0/8; nft flush table ip skein',
+    );
+    assert.notEqual(await state(), before);
+    await eventually(state, (now) => now === before);
+    assert.equal(await fetchFrom('peer-1', addressOf('peer-2')), '1\n');
   });
 
   it('leave addresses, links and routes behind as little as their machine when they end with its peer', async () => {

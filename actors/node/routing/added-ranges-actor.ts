@@ -1,8 +1,10 @@
-// The actor that makes cluster addresses work on this machine in ranges that were added after the zone was founded.
+// The actor that makes cluster addresses work on this machine in ranges that were added after the zone was founded,
+// and restores the local route of any range when another program has removed it.
 //
 //   record --changed--> a local route for each new range --> the sets of the rules
 
 import type { Store } from '../../../consensus/index.ts';
+import { ok } from '../../../runtime/index.ts';
 import type { Actor, Context, Result } from '../../../runtime/index.ts';
 import { widestRanges } from '../../kinds/values/cidr.ts';
 import { watchAlways } from '../../objects/lasting-watch.ts';
@@ -11,16 +13,28 @@ import { networkOf } from '../../objects/network/zone-network.ts';
 import type { PacketChange, PacketRules } from './packets/packet-rules.ts';
 import { FRONTS } from './policies/policy-part.ts';
 import type { OpenServiceRange } from './service-range.ts';
+import type { MachineShell } from './services/machine-shell.ts';
 import { familyOf } from './services/service-places.ts';
 
 /** A network of the machine may be in the way, and go later. */
 const RETRY_MS = 30_000;
+const RECONCILE_INTERVAL_MS = 15_000;
+
+/** The last line shows that the shell has answered. */
+const READ_LOCAL_ROUTES =
+  'ip route show table local dev lo; ip -6 route show table local dev lo; grep -H . /proc/sys/net/ipv6/ip_nonlocal_bind; echo end';
+
+const isOpenIn = (printed: string, range: string): boolean =>
+  printed.includes(`local ${range} `) &&
+  (!range.includes(':') || printed.includes('ip_nonlocal_bind:1'));
 
 export interface AddedRangesOptions {
   readonly store: Pick<Store, 'view' | 'watch'>;
   readonly open: OpenServiceRange;
   /** Undefined where Services pass through this process. */
   readonly rules: PacketRules | undefined;
+  /** Undefined like `rules`. */
+  readonly shell?: Pick<MachineShell, 'ask'> | undefined;
   readonly memory: AddedRangesMemory;
 }
 
@@ -33,6 +47,8 @@ export interface AddedRangesMemory {
 
 export type AddedRangesMessage =
   | { readonly type: 'changed' }
+  | { readonly type: 'reconcile' }
+  | { readonly type: 'read'; readonly outcome: Result<string> }
   | { readonly type: 'opened'; readonly range: string; readonly outcome: Result<void> };
 
 interface AddedRangesState extends AddedRangesOptions {
@@ -46,11 +62,14 @@ export const addedRangesActor: Actor<AddedRangesMessage, AddedRangesState, Added
     const changed = (): void => ctx.self.tell({ type: 'changed' });
     const watcher = { events: changed, skipped: changed };
     changed();
+    ctx.after('reconcile', RECONCILE_INTERVAL_MS, { type: 'reconcile' });
     const stop = watchAlways(options.store, addedRangesKey, `${addedRangesKey}\0`, watcher);
     return { ...options, stop, refused: new Set() };
   },
   receive: (state, message, ctx) => {
     if (message.type === 'opened') opened(state, message, ctx);
+    else if (message.type === 'reconcile') readRoutes(state, ctx);
+    else if (message.type === 'read') reopen(state, message.outcome, ctx);
     else open(state, ctx);
     show(state);
     return state;
@@ -71,6 +90,31 @@ function open(
   }
 }
 
+function readRoutes({ shell }: AddedRangesState, ctx: Context<AddedRangesMessage>): void {
+  if (shell === undefined) return;
+  ctx.after('reconcile', RECONCILE_INTERVAL_MS, { type: 'reconcile' });
+  ctx.run<string>(
+    async () => ok(await shell.ask(READ_LOCAL_ROUTES)),
+    (outcome) => ({ type: 'read', outcome }),
+  );
+}
+
+function reopen(
+  { memory, refused, open: openRange }: AddedRangesState,
+  printed: Result<string>,
+  ctx: Context<AddedRangesMessage>,
+): void {
+  if (!printed.ok || !printed.value.includes('end')) return;
+  for (const range of memory.shown.filter((one) => !isOpenIn(printed.value, one))) {
+    if (!refused.has(range))
+      ctx.log.warn('the local route of a Service range is missing; restoring it', { range });
+    ctx.run<void>(
+      () => openRange(range),
+      (outcome) => ({ type: 'opened', range, outcome }),
+    );
+  }
+}
+
 function opened(
   { memory, refused }: AddedRangesState,
   { range, outcome }: Extract<AddedRangesMessage, { type: 'opened' }>,
@@ -82,7 +126,7 @@ function opened(
     return;
   }
   if (!refused.has(range)) {
-    ctx.log.warn('Services have no addresses of an added range here', {
+    ctx.log.warn('Services have no addresses of a range here', {
       range,
       why: outcome.error.message,
     });

@@ -5,6 +5,8 @@ import { elementsIn, isFilledByKernel, listSets } from './kept-clients.ts';
 import type { Choosing, Family, Hook, PacketChange, PacketPart } from './packet-rules.ts';
 import { chainNamed, trialTable } from './refused-rules.ts';
 import type { TrialTable } from './refused-rules.ts';
+import { tableCheck } from './table-drift.ts';
+import type { TableCheck } from './table-drift.ts';
 import { elementCommands, ownerOf, printElement, printTable } from './table-content.ts';
 import type { Element, NamedSet } from './table-content.ts';
 
@@ -52,6 +54,8 @@ export interface PacketTable {
   readonly recall: () => string | undefined;
   /** The table as a file for nft, which replaces the one that is there, if any. `recalled` is what that printed. */
   readonly whole: (recalled?: string) => string;
+  /** Compares the kernel's table with this one. All changes must have been written. */
+  readonly check: () => TableCheck;
   readonly trial: () => TrialTable;
   /**
    * Leaves out what has one of the names of the trial, until it changes. Who comes to such a chain is refused: it may
@@ -260,6 +264,16 @@ export function createPacketTable(
           : [name, { ...set, elements: new Map([[elements, { value: '', of: undefined }]]) }];
       });
       return printTable(at, filled, [...fixed, ...open], (owner) => leftOut.has(owner));
+    },
+    check: () => {
+      const sizes = new Map<string, number>();
+      for (const [name, rules] of [...fixed, ...chains]) {
+        sizes.set(`chain ${name}`, (leftOut.has(chainNamed(name)) ? CLOSED : rules).length);
+      }
+      for (const [name, { holds, elements }] of leftOut.size > 0 ? [] : sets) {
+        if (!isFilledByKernel(holds)) sizes.set(`set ${name}`, elements.size);
+      }
+      return tableCheck(at, sizes);
     },
     trial: () => {
       sinceTrial = new Set();

@@ -10,6 +10,9 @@ import { findRefused } from './refused-rules.ts';
 
 /** How often the table is looked for, since other programs may remove all rules of a machine. */
 const LOOK_MS = 5_000;
+/** The content of the tables is compared at most this often, and listing them takes at most this share of the time. */
+const COMPARE_INTERVAL_MS = 15_000;
+const COMPARE_TIME_SHARE = 0.005;
 /** Of what is left out at once, so many are told in the log. */
 const TOLD_LIMIT = 10;
 
@@ -47,6 +50,10 @@ export function createPacketWriter(options: PacketWriterOptions): PacketWriter {
   let isClosed = false;
   let waiting: ((result: Result<void>) => void)[] = [];
   let timer: Timer | undefined;
+  /** Counts transactions, since a listing says nothing if one came in between. */
+  let transactions = 0;
+  let compareAtMs = 0;
+  let listed: { readonly transactions: number; readonly checksum: string } | undefined;
 
   const later = (delayMs: number): void => {
     timer?.cancel();
@@ -99,6 +106,7 @@ export function createPacketWriter(options: PacketWriterOptions): PacketWriter {
       const isWhole = !isLoaded;
       const commands = isWhole ? '' : all.flatMap((table) => table.changes()).join('; ');
       if (!isWhole && commands === '') break;
+      transactions++;
       const written = await (isWhole ? writeWhole() : program.write(commands));
       isLoaded = written.ok;
       if (written.ok) {
@@ -124,6 +132,29 @@ export function createPacketWriter(options: PacketWriterOptions): PacketWriter {
     if (!isClosed) later(LOOK_MS);
   };
 
+  /** Lists the tables, without holding up writes, and replaces them if another program has changed them. */
+  const compare = async (): Promise<void> => {
+    const [beganMs, before] = [clock.monotonicMs(), transactions];
+    if (ask === undefined || isClosed || !isLoaded || isWriting || beganMs < compareAtMs) return;
+    compareAtMs = Infinity;
+    const found = [];
+    for (const { command, read } of all.map((table) => table.check()))
+      found.push(read(await ask(command)));
+    compareAtMs =
+      beganMs + Math.max(COMPARE_INTERVAL_MS, (clock.monotonicMs() - beganMs) / COMPARE_TIME_SHARE);
+    if (transactions !== before || isWriting || found.includes(undefined)) return;
+    const drifted = found.flatMap((table) => table?.drifted ?? []);
+    const checksum = found.map((table) => table?.checksum).join();
+    const isChanged = listed?.transactions === transactions && listed.checksum !== checksum;
+    listed = { transactions, checksum };
+    if (drifted.length === 0 && !isChanged) return;
+    log.warn('another program has changed the nftables rules; restoring them', {
+      changed: drifted.slice(0, TOLD_LIMIT).join(', '),
+    });
+    isLoaded = false;
+    await write();
+  };
+
   /** Sees whether the table is still there, removes what nothing leads to, and tries again what failed. */
   const look = async (): Promise<void> => {
     if (isClosed || isWriting) return;
@@ -132,6 +163,7 @@ export function createPacketWriter(options: PacketWriterOptions): PacketWriter {
       isWriting = true;
       for (const table of all) {
         const commands = table.leftovers();
+        if (commands.length > 0) transactions++;
         if (commands.length > 0 && (await program.write(commands.join('; '))).ok) table.swept();
       }
       isLoaded = await areThere();
@@ -139,6 +171,7 @@ export function createPacketWriter(options: PacketWriterOptions): PacketWriter {
       isWriting = false;
     }
     await write();
+    await compare();
   };
 
   return {

@@ -27,7 +27,8 @@ export const entriesLeft = (printed: string): LinkEntries =>
     }),
   );
 
-function entryOf([first = '', ...more]: readonly string[]): readonly [string, string] {
+/** The name of the entry that a printed line shows, and the command that removes it. */
+export function entryOf([first = '', ...more]: readonly string[]): readonly [string, string] {
   const [second = '', third = '', , fourth = ''] = more;
   const route = `proto ${ROUTE_PROTOCOL}`;
   if (first === 'place') {

@@ -51,6 +51,17 @@ export const linksOf = ({ lanAddress, wireKey }: MachineLinks): readonly PodLink
   ...(wireKey === undefined ? [] : (['skein-wire'] as const)),
 ];
 
+/** One command that configures a link, with the texts that a line of the kernel's state has afterwards. */
+interface LinkStep {
+  readonly command: string;
+  readonly expected?: readonly string[];
+}
+
+const setUp = (name: string, mtu: number): LinkStep => ({
+  command: `ip link set ${name} mtu ${mtu} up`,
+  expected: [` ${name}: `, ` mtu ${mtu} `],
+});
+
 export function machineEntries(machine: MachineLinks): LinkEntries {
   const { own, zone, podPort, lanAddress, wireKey } = machine;
   const [main] = own;
@@ -61,15 +72,24 @@ export function machineEntries(machine: MachineLinks): LinkEntries {
   const { frames: inner, sender } = INNER_PORTS;
   // Each link has them, because what is masqueraded gets an address of the link that it leaves by. Any other would be
   // one that the next machine takes for a stranger's.
-  const up = (name: string): readonly string[] => [
-    `ip link set ${name} mtu ${LINK_MTU} up`,
-    ...own.map((range) => `ip address replace dev ${name} ${hostRange(range)}`),
+  const up = (name: string): readonly LinkStep[] => [
+    setUp(name, LINK_MTU),
+    ...own.map((range) => ({
+      command: `ip address replace dev ${name} ${hostRange(range)}`,
+      expected: [` ${name} `, ` ${tunnelAddress(range)}/`],
+    })),
   ];
   const links: (readonly [string, LinkEntry])[] = [
     link('skein-post', 'type bridge', [
-      `ip address replace ${POST_ADDRESS}/32 dev skein-post`,
-      `ip link set skein-post mtu 65535 up`,
-      `ip route replace ${CARRIER_ADDRESS} dev skein-post src ${POST_ADDRESS}`,
+      {
+        command: `ip address replace ${POST_ADDRESS}/32 dev skein-post`,
+        expected: [' skein-post ', ` ${POST_ADDRESS}/`],
+      },
+      setUp('skein-post', 65_535),
+      {
+        command: `ip route replace ${CARRIER_ADDRESS} dev skein-post src ${POST_ADDRESS}`,
+        expected: [`${CARRIER_ADDRESS} dev skein-post `],
+      },
     ]),
     link(
       'skein-mesh',
@@ -87,7 +107,9 @@ export function machineEntries(machine: MachineLinks): LinkEntries {
         'skein-wire',
         'ip link add skein-wire type wireguard',
         [
-          `printf %s ${wireKey} | wg set skein-wire listen-port ${ports.wire} private-key /dev/stdin`,
+          {
+            command: `printf %s ${wireKey} | wg set skein-wire listen-port ${ports.wire} private-key /dev/stdin`,
+          },
           ...up('skein-wire'),
         ],
       ),
@@ -112,7 +134,15 @@ function forwarding(own: readonly string[]): LinkEntry {
   const six = own.some((range) => range.includes(':'))
     ? [heed, 'echo 1 > /proc/sys/net/ipv6/conf/all/forwarding']
     : [];
-  return { put: ['echo 1 > /proc/sys/net/ipv4/ip_forward', ...six].join('; '), drop: 'true' };
+  const expected = [
+    ['ipv4/ip_forward:1'],
+    ...(six.length > 0 ? [['ipv6/conf/all/forwarding:1']] : []),
+  ];
+  return {
+    put: ['echo 1 > /proc/sys/net/ipv4/ip_forward', ...six].join('; '),
+    drop: 'true',
+    expected,
+  };
 }
 
 /** Nobody else can have the address, so IPv6 need not ask before it may be used. */
@@ -120,7 +150,7 @@ const hostRange = (range: string): string =>
   `${tunnelAddress(range)}/${range.includes(':') ? '128 nodad' : '32'}`;
 
 /** A link that is there with the same words stays, so that pods notice no restart of their peer. */
-function link(name: string, words: string, then: readonly string[]): [string, LinkEntry] {
+function link(name: string, words: string, then: readonly LinkStep[]): [string, LinkEntry] {
   const isThere = `ip link show ${name} 2>/dev/null | grep -qF 'alias ${words}'`;
   const make = `ip link del ${name} 2>/dev/null; ip link add ${name} ${words} && ip link set ${name} alias '${words}'`;
   return linkThat(isThere, name, make, then);
@@ -130,11 +160,15 @@ function linkThat(
   isThere: string,
   name: string,
   make: string,
-  then: readonly string[],
+  then: readonly LinkStep[],
 ): [string, LinkEntry] {
   // Packets may come by another link than answers leave by. Of this and the value for all links, the higher one counts,
   // and 2 wants any way back.
   const anyWay = `echo 2 > /proc/sys/net/ipv4/conf/${name}/rp_filter`;
-  const put = `${isThere} || { ${make}; }; ${[...then, anyWay].join('; ')}`;
-  return [`link ${name}`, { put, drop: `ip link del ${name}` }];
+  const put = `${isThere} || { ${make}; }; ${[...then.map(({ command }) => command), anyWay].join('; ')}`;
+  const expected = [
+    ...then.flatMap((step) => (step.expected ? [step.expected] : [])),
+    [`${name}/rp_filter:2`],
+  ];
+  return [`link ${name}`, { put, drop: `ip link del ${name}`, expected }];
 }

@@ -7,6 +7,8 @@ export interface LinkEntry {
   /** `ip route replace …` */
   readonly put: string;
   readonly drop: string;
+  /** For links and sysctls: each item lists texts that one line of the kernel's state has. See kernel-drift.ts. */
+  readonly expected?: readonly (readonly string[])[];
 }
 
 /** By names that say what there can be only one of, such as `route 10.244.2.0/24`; links come first. */

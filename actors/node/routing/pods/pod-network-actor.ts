@@ -2,6 +2,7 @@
 //
 //   Node gets its range --> links of this machine --> engine is told --> pods may start
 //   machine comes, goes, moves, dies --> its routes, and what the rules know of it
+//   kernel differs from what was written --> these entries again
 //   better way found, or lost --> one route
 
 import type { Actor, Result } from '../../../../runtime/index.ts';
@@ -10,6 +11,7 @@ import { watchAlways } from '../../../objects/lasting-watch.ts';
 import { networkKey, networkOf } from '../../../objects/network/zone-network.ts';
 import type { ZoneNetwork } from '../../../objects/network/zone-network.ts';
 import { peerOfNode } from '../../../objects/node-member.ts';
+import { READ_KERNEL_STATE } from './kernel-drift.ts';
 import { createKnownWays } from './known-ways.ts';
 import { createLosses } from './losses.ts';
 import { untold } from './network-links.ts';
@@ -30,7 +32,7 @@ import type {
   PodNetworkState,
   Working,
 } from './pod-network-state.ts';
-import { RETRY_MS, write, written } from './pod-network-writing.ts';
+import { markDrift, RETRY_MS, write, written } from './pod-network-writing.ts';
 import { linkAddress, wordsTo } from './pod-plan.ts';
 import { hasSameLinks, nextStep, PARTING_MS } from './settings-change.ts';
 import { endsOf, examineWays } from './way-examination.ts';
@@ -42,11 +44,14 @@ const LOOK_MS = 500;
 const LEAST_MS = 20;
 /** How often ways that do not lead over the mesh are tested. */
 const TEST_MS = 30_000;
+/** How often links, routes and sysctls are compared with the kernel's. */
+const RECONCILE_INTERVAL_MS = 15_000;
 
 export const podNetworkActor: Actor<PodNetworkMessage, PodNetworkState, PodNetworkOptions> = {
   start: (options, ctx) => {
     ctx.self.tell({ type: 'ask' });
     ctx.after('test', TEST_MS, { type: 'test' });
+    ctx.after('reconcile', RECONCILE_INTERVAL_MS, { type: 'reconcile' });
     return {
       ...options,
       tellKnown: options.rules?.expect('the network of pods') ?? (() => undefined),
@@ -84,6 +89,20 @@ export const podNetworkActor: Actor<PodNetworkMessage, PodNetworkState, PodNetwo
         ctx.after('test', TEST_MS, { type: 'test' });
         if (working !== undefined) test(state, working, ctx);
         refresh(state, ctx);
+        break;
+      case 'reconcile':
+        ctx.after('reconcile', RECONCILE_INTERVAL_MS, { type: 'reconcile' });
+        if (working !== undefined && !state.isOpening) {
+          const { entries } = state.memory;
+          ctx.run(
+            () => state.links.ask(READ_KERNEL_STATE),
+            (outcome) => ({ type: 'read', entries, outcome }),
+          );
+        }
+        break;
+      case 'read':
+        if (message.outcome.ok && markDrift(state, message.entries, message.outcome.value, ctx))
+          refresh(state, ctx);
         break;
       case 'looked':
         working?.losses.answered(message.peer, message.isUp, ctx.clock.monotonicMs());

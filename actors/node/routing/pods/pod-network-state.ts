@@ -51,6 +51,9 @@ export type PodNetworkMessage =
   | { readonly type: 'opened'; readonly outcome: Result<OpenPodNetwork> }
   | { readonly type: 'written'; readonly outcome: Result<void> }
   | { readonly type: 'test' }
+  | { readonly type: 'reconcile' }
+  /** The kernel's state, read when `entries` had been written. */
+  | { readonly type: 'read'; readonly entries: LinkEntries; readonly outcome: Result<string> }
   /** Whether the kernel of a machine lives whose peer is dead. */
   | { readonly type: 'looked'; readonly peer: string; readonly isUp: boolean }
   /** A search or test has ended; without a way nothing came back. */

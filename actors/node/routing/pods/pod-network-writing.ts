@@ -2,7 +2,9 @@
 
 import type { Result } from '../../../../runtime/index.ts';
 import { stillUnheard } from './entries-left.ts';
+import { driftedEntries } from './kernel-drift.ts';
 import { linkCommands, untold } from './network-links.ts';
+import type { LinkEntries } from './network-links.ts';
 import { isMoreToHear, unheardRanges } from './other-machines.ts';
 import type { KnownMachine } from './other-machines.ts';
 import { elementChanges } from './pod-elements.ts';
@@ -13,6 +15,7 @@ import { wantedOf } from './wanted-entries.ts';
 
 /** What failed is tried again after this. */
 export const RETRY_MS = 5_000;
+const LOGGED_LIMIT = 5;
 
 /** Tells the kernel, the rules and the carrier what has changed. */
 export function write(state: PodNetworkState, working: Working, ctx: Ctx): void {
@@ -36,6 +39,26 @@ export function write(state: PodNetworkState, working: Working, ctx: Ctx): void 
     machines.map(({ peer, ranges }) => ({ peer, ranges, linkAddress: linkAddress(ranges[0]!) })),
   );
   if (commands.length === 0) showWays(state);
+}
+
+/** Marks the entries that another program changed, so that the next `write` repeats them. Returns whether there are any. */
+export function markDrift(
+  { memory }: PodNetworkState,
+  entries: LinkEntries,
+  printed: string,
+  ctx: Ctx,
+): boolean {
+  const drifted = driftedEntries(entries, printed).filter(
+    (name) => memory.entries.get(name)?.put === entries.get(name)?.put,
+  );
+  if (drifted.length === 0) return false;
+  ctx.log.warn('another program has changed the pod network; restoring it', {
+    entries: drifted.slice(0, LOGGED_LIMIT).join(', '),
+    count: drifted.length,
+  });
+  const marked = untold(new Map(drifted.map((name) => [name, entries.get(name)!])));
+  memory.entries = new Map([...memory.entries, ...marked]);
+  return true;
 }
 
 function showWays({ machines, ways, working, view, mesh, tellKnown }: PodNetworkState): void {

@@ -53,13 +53,12 @@ export function linkAddress(range: string): string {
  * The next stop for packets to a range. That of IPv6 belongs to its link, since the kernel refuses one that it would
  * reach by another link.
  */
-const gatewayTo = (range: string, mac: string): string =>
-  range.includes(':')
-    ? `fe80::${mac
-        .replaceAll(':', '')
-        .slice(4)
-        .replace(/(....)(....)/, '$1:$2')}`
-    : tunnelAddress(range);
+function gatewayTo(range: string, mac: string): string {
+  if (!range.includes(':')) return tunnelAddress(range);
+  const digits = mac.replaceAll(':', '');
+  // In the canonical form, which is how the kernel prints it.
+  return tunnelAddress(`fe80::${digits.slice(4, 8)}:${digits.slice(8)}/128`);
+}
 
 /** How a route leads to a range by a link: `via 10.244.2.0 dev skein-mesh onlink`. `host` is the machine's on the LAN. */
 export function wordsTo(range: string, mac: string, link: WayLink, host: string): string {

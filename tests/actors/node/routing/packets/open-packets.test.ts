@@ -16,7 +16,10 @@ describe('the firewall of a machine', () => {
       shell: {
         run: () => undefined,
         // Another program holds the rules from the second time on.
-        ask: () => (++asked === 1 ? Promise.resolve('') : new Promise<string>(() => undefined)),
+        ask: (command: string) =>
+          command.startsWith('nft ') || ++asked === 1
+            ? Promise.resolve('')
+            : new Promise<string>(() => undefined),
         close: () => undefined,
       },
       choosing: 'numbers',

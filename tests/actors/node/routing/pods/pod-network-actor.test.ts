@@ -209,7 +209,7 @@ describe('pods on a machine', () => {
         ask: (command) =>
           Promise.resolve(
             ok(
-              command.startsWith('ip route show')
+              command.includes('ip route show')
                 ? '10.244.1.0/24 dev skein-wire scope link src 10.244.0.0 mtu 1420 \n'
                 : 'yes',
             ),

@@ -50,7 +50,7 @@ describe('the plan for pods of other machines', () => {
     assert.deepEqual(routesOf(OWN.slice(1)), ['route fd00:0:0:2::/64']);
     const wanted = [...podRoutes(OWN, [both], links).values()].map(({ put }) => put);
     assert.ok(
-      wanted.some((put) => put.includes('fd00:0:0:2::/64 via fe80::0af4:0200 dev skein-mesh')),
+      wanted.some((put) => put.includes('fd00:0:0:2::/64 via fe80::af4:200 dev skein-mesh')),
     );
     assert.equal(linkAddress('fd00:1122:3344:5566::/64'), '0a:58:33:44:55:66');
   });
