@@ -47,6 +47,8 @@ export function openTies(
       const stops = [charterKey, ownZoneKey].map((key) =>
         watchAlways(store, key, `${key}\0`, { events: changed, skipped: changed }),
       );
+      // Only voters dial, and a peer that has just started does not know yet that it is one.
+      stops.push(store.onStatus(changed));
       return () => stops.forEach((stop) => stop());
     },
     own: () => (ownZone(view) === undefined ? undefined : ownState(store, '')),

@@ -38,7 +38,8 @@ const DIAL_DEADLINE_MS = 5_000;
 const RELAY_PROTOCOLS: RelayProtocols = ['/skein/tie-relay/1', '/skein/tie-relayed/1'];
 
 const hello = z.union([
-  z.object({ pass: z.instanceof(Uint8Array) }),
+  // `zone` is the zone that the dialler wants. Release 0.2.0 neither sends nor reads it.
+  z.object({ pass: z.instanceof(Uint8Array), zone: z.string().max(63).optional() }),
   z.object({ refused: z.string().max(1024) }),
 ]);
 const request = z.object({ service: z.string().max(64), header: z.unknown() });
@@ -121,7 +122,7 @@ export function createGuests({ pass, clock, log }: GuestsOptions): Guests {
       const stream = await connection.newStream(HELLO_PROTOCOL, { signal });
       const framed = createFramedStream(stream);
       signal.addEventListener('abort', () => framed.abort(new Error('handshake took too long')));
-      framed.write({ pass: ownPass() });
+      framed.write({ pass: ownPass(), ...(zone !== undefined && { zone }) });
       const said = await framed.read(hello);
       framed.end();
       if ('refused' in said) throw new SkeinError('unauthorized', said.refused);
@@ -140,6 +141,10 @@ export function createGuests({ pass, clock, log }: GuestsOptions): Guests {
       const said = await framed.read(hello);
       if ('refused' in said) throw new SkeinError('corrupt', 'a refusal is no greeting');
       const zone = judge(said.pass, connection);
+      // An address may be outdated or shared. Accepting would replace the working link to that peer with a doomed one.
+      if (handlers?.zones().some(({ name }) => name === said.zone) === true) {
+        throw new SkeinError('unauthorized', `this peer is not in zone ${said.zone}`);
+      }
       framed.write({ pass: ownPass() });
       framed.end();
       begin(connection, zone, stream, sourceOf(connection));

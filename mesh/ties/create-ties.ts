@@ -41,7 +41,7 @@ export interface TiesOptions extends FederationAddressing {
   >;
   /** The other zones of the charter. */
   readonly others: () => readonly KnownZone[];
-  /** Called when the charter has changed. Returns a function that stops it. */
+  /** Called when the charter or this zone's voters have changed. Returns a function that stops it. */
   readonly onOthers: (changed: () => void) => () => void;
   /** Undefined while this zone is tied to none. */
   readonly own: () => OwnState | undefined;
@@ -99,6 +99,8 @@ export function createTies(options: TiesOptions): Ties & { readonly stop: () => 
     guests,
     clock,
     random,
+    unreachable: (zone, why) =>
+      log.warn('cannot connect to another zone; trying again', { zone, why }),
     isWanted: (zone) => isVoter() && (zone === ANY_ZONE ? needsSeed() : tiesTo(zone).length === 0),
     addresses: (zone) => (zone === ANY_ZONE ? [seed!] : addressesOf(zone)),
     relays: (zone) => {

@@ -5,6 +5,8 @@ import type { Clock, Random, Timer } from '../../runtime/index.ts';
 import type { GuestLink, GuestTransport } from './guest-transport.ts';
 
 const FIRST_PAUSE_MS = 300;
+/** The pause after the fourth failure in a row. */
+const REPORTED_PAUSE_MS = FIRST_PAUSE_MS * 8;
 const LONGEST_PAUSE_MS = 10_000;
 
 /** In place of a zone's name: whichever zone answers at the addresses. */
@@ -20,6 +22,8 @@ export interface TieDiallingOptions {
   readonly addresses: (zone: string) => readonly string[];
   /** Direct links to third zones, through which that zone may be reached. */
   readonly relays: (zone: string) => readonly GuestLink[];
+  /** Called once when dialling a zone has kept failing. */
+  readonly unreachable: (zone: string, why: string) => void;
 }
 
 export interface TieDialling {
@@ -35,21 +39,26 @@ export function createTieDialling(options: TieDiallingOptions): TieDialling {
   const busy = new Map<string, Timer | undefined>();
   let isStopped = false;
 
-  const reach = async (zone: string): Promise<boolean> => {
+  /** Returns why the zone was not reached; undefined if it was. */
+  const reach = async (zone: string): Promise<string | undefined> => {
     const places = shuffled(random, addresses(zone));
-    if (places.length > 0 && (await guests.dial(zone === ANY_ZONE ? undefined : zone, places)).ok)
-      return true;
+    const wanted = zone === ANY_ZONE ? undefined : zone;
+    const dialled = places.length > 0 ? await guests.dial(wanted, places) : undefined;
+    if (dialled?.ok === true) return undefined;
     for (const relay of shuffled(random, relays(zone))) {
-      if (!isWanted(zone)) return true;
-      if ((await guests.dialThrough(relay, zone)).ok) return true;
+      if (!isWanted(zone)) return undefined;
+      if ((await guests.dialThrough(relay, zone)).ok) return undefined;
     }
-    return false;
+    return dialled?.error.message ?? 'it has published no address, so it has to dial this zone';
   };
 
   const dial = async (zone: string): Promise<void> => {
-    if (await reach(zone)) pauses.delete(zone);
+    const why = await reach(zone);
+    if (why === undefined) pauses.delete(zone);
     if (isStopped) return;
     const pauseMs = pauses.get(zone) ?? FIRST_PAUSE_MS;
+    if (why !== undefined && pauseMs === REPORTED_PAUSE_MS && zone !== ANY_ZONE)
+      options.unreachable(zone, why);
     pauses.set(zone, Math.min(LONGEST_PAUSE_MS, pauseMs * 2));
     const again = clock.setTimer(pauseMs * (0.5 + random.float()), () => {
       busy.delete(zone);

@@ -109,7 +109,7 @@ export const rightsOf = ({ rights }: Pick<PeerRecord, 'rights'>): MemberRights =
 /** Parses a record that this program wrote. */
 export const parseToken = (text: string): TokenRecord => JSON.parse(text) as TokenRecord;
 export function parsePeer(text: string): PeerRecord {
-  const record = JSON.parse(text) as PeerRecord;
-  return { ...record, addresses: withoutWildcards(record.addresses) };
+  const record = JSON.parse(text) as Omit<PeerRecord, 'addresses'> & Partial<PeerRecord>;
+  return { ...record, addresses: withoutWildcards(record.addresses ?? []) };
 }
 export const parseCluster = (text: string): ClusterRecord => JSON.parse(text) as ClusterRecord;

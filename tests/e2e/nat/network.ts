@@ -115,10 +115,33 @@ export async function partPublic(): Promise<void> {
   }
 }
 
+/** b accepts one more connection to its mesh port, and drops later ones until `joinPublic`. */
+export async function acceptOneConnection(): Promise<void> {
+  await nft('b', 'add table ip wall');
+  await nft('b', 'add chain ip wall into { type filter hook input priority 0; }');
+  await nft(
+    'b',
+    'add rule ip wall into iifname "wan" tcp dport 7460 tcp flags == syn limit rate over 1/hour burst 1 packets drop',
+  );
+}
+
 export const joinPublic = (): Promise<void> => nft('b', 'delete table ip wall');
 
 /** d's machine gets another address, and loses the one it had before. */
 export async function moveD(to: string): Promise<void> {
   await ip('d', 'address', 'del', `${PUBLIC_ADDRESS.d}/24`, 'dev', 'wan');
   await ip('d', 'address', 'add', `${to}/24`, 'dev', 'wan');
+}
+
+/** Gives a private machine a public address of its own, as clouds do, in place of any earlier one. */
+export async function mapOneToOne(place: 'a' | 'c', outside: string, local: string): Promise<void> {
+  const router = `router-${place}`;
+  await ip(router, 'address', 'flush', 'dev', 'wan');
+  await ip(router, 'address', 'add', `${outside}/24`, 'dev', 'wan');
+  await nft(router, 'flush ruleset');
+  await nft(router, 'add table ip nat');
+  await nft(router, 'add chain ip nat in { type nat hook prerouting priority -100; }');
+  await nft(router, `add rule ip nat in iifname "wan" ip daddr ${outside} dnat to ${local}`);
+  await nft(router, 'add chain ip nat out { type nat hook postrouting priority 100; }');
+  await nft(router, 'add rule ip nat out oifname "wan" masquerade');
 }

@@ -16,6 +16,8 @@ import type { Place } from './network.ts';
 export interface NatPeer {
   readonly place: Place;
   readonly logFile: string;
+  /** As in its ready line. */
+  readonly mesh: string;
   /** `skein WORDS`, run beside this peer, through its API. */
   readonly skein: (...words: readonly string[]) => Promise<Ran>;
   /** A script of Node, run beside this peer. */
@@ -46,6 +48,7 @@ export async function startNatPeer(
   directory: string,
   words: readonly string[],
   token = '',
+  build = PROGRAM,
 ): Promise<NatPeer> {
   const logFile = join(directory, `${place}.log`);
   const log = openSync(logFile, 'a', 0o600);
@@ -60,7 +63,7 @@ export async function startNatPeer(
     '--log-level',
     'debug',
   ];
-  const [program, ...rest] = [...inside(place), process.execPath, PROGRAM, ...own, ...words];
+  const [program, ...rest] = [...inside(place), process.execPath, build, ...own, ...words];
   const child: ChildProcess = spawn(program!, rest, { stdio: ['pipe', 'pipe', log] });
   closeSync(log);
   child.stdin!.end(token);
@@ -78,7 +81,7 @@ export async function startNatPeer(
   const late = once(signal, 'abort').then(() => {
     throw new Error(`${place} was not Ready within ${HANG_MS} ms: see ${logFile}`);
   });
-  const { kubeconfig } = await Promise.race([ready, late]).catch((error: unknown) => {
+  const { kubeconfig, mesh } = await Promise.race([ready, late]).catch((error: unknown) => {
     // Nobody else knows of it yet.
     child.kill('SIGKILL');
     throw error;
@@ -86,7 +89,8 @@ export async function startNatPeer(
   return {
     place,
     logFile,
-    skein: (...line) => run(place, [PROGRAM, ...line, '--kubeconfig', kubeconfig]),
+    mesh,
+    skein: (...line) => run(place, [build, ...line, '--kubeconfig', kubeconfig]),
     script: (text) => run(place, ['-e', text]),
     stop: async () => {
       if (child.exitCode !== null || child.signalCode !== null) return;

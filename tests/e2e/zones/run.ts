@@ -10,15 +10,14 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { untilFirstWords } from '../../first-words.ts';
-import { HANG_MS } from '../../patience.ts';
 import { isInside, runInside } from '../../torture/sandbox.ts';
 import { inside, layInternet, PUBLIC_ADDRESS } from '../nat/network.ts';
 import { startNatPeer } from '../nat/peers.ts';
 import type { NatPeer } from '../nat/peers.ts';
+import { must, until } from './steps.ts';
 
 const execute = promisify(execFile);
 
-const ASK_AGAIN_MS = 200;
 const ONE_WAY_MS = 20;
 /** Where others find the public zones: at the far end of a slow road. */
 const ROAD = { b: '192.0.2.102', d: '192.0.2.103' } as const;
@@ -34,14 +33,6 @@ export interface ZonesReport {
   readonly answersAfter: readonly string[];
   /** Requests that were answered after the kill. */
   readonly answered: number;
-}
-
-async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
-  const lateMs = performance.now() + HANG_MS;
-  while (!(await holds())) {
-    if (performance.now() > lateMs) throw new Error(`not within ${HANG_MS} ms: ${what}`);
-    await delay(ASK_AGAIN_MS);
-  }
 }
 
 async function openRoad(place: 'b' | 'd'): Promise<void> {
@@ -100,12 +91,6 @@ const manifest = {
       spec: { selector: labels, ports: [{ name: 'http', port: 8080, targetPort: 'http' }] },
     },
   ],
-};
-
-const must = async (peer: NatPeer, ...words: readonly string[]): Promise<string> => {
-  const { code, out, err } = await peer.skein(...words);
-  if (code !== 0) throw new Error(`skein ${words.join(' ')}: ${err}`);
-  return out;
 };
 
 interface Status {
@@ -167,17 +152,14 @@ async function observe(directory: string, peers: NatPeer[]): Promise<ZonesReport
     peers.push(peer);
     return peer;
   };
-  const found = (place: 'b' | 'd'): readonly string[] => [
-    `--mesh-listen=${PUBLIC_ADDRESS[place]}:7460`,
-    `--announce=${ROAD[place]}:7460`,
-  ];
+  // Each is behind a TCP proxy at another address, which is what --announce is for.
+  const found = (place: 'b' | 'd'): readonly string[] => [`--announce=${ROAD[place]}:7460`];
   const paris = await start('b', [...found('b'), '--zone=paris', '--price=0.01']);
   const tokenFor = async (zone: string): Promise<string> =>
     (await must(paris, 'token', 'create', '--new-zone', zone)).trim();
   const join_ = [`--join=${ROAD.b}`, '--token=-'];
   const aws = await start('d', [...found('d'), ...join_, '--price=0.02'], await tokenFor('aws'));
-  const far = ['--announce=none', '--price=5'];
-  const office = await start('a', [...far, ...join_], await tokenFor('office'));
+  const office = await start('a', ['--price=5', ...join_], await tokenFor('office'));
 
   let zones: readonly string[] = [];
   await until('the office hears all zones', async () => {
