@@ -20,6 +20,7 @@ import { fileURLToPath } from 'node:url';
 import { inject } from 'postject';
 import { run, stop } from './commands.mjs';
 import { embeddedNode, localEmbeddedNode, PROCESSORS } from './embedded-node.mjs';
+import { unlinkSourceFiles } from './release-links.mjs';
 import { extraLibraries } from './shared-libraries.mjs';
 
 /** Node looks for this marker to learn that it is a single executable application. */
@@ -81,6 +82,7 @@ function makeArchive(processor, executable) {
   const { version } = JSON.parse(readFileSync('package.json', 'utf8'));
   const name = `skein-${version}`;
   const folder = join(release, name);
+  rmSync(folder, { recursive: true, force: true });
   mkdirSync(join(folder, 'licences'), { recursive: true });
   copyFileSync(executable, join(folder, 'skein'));
   copyFileSync(join('dist', 'program', 'licences.txt'), join(folder, 'licences', 'packages.txt'));
@@ -88,6 +90,7 @@ function makeArchive(processor, executable) {
   for (const path of ['README.md', 'CHANGELOG.md', 'LICENSE', 'docs', 'examples']) {
     cpSync(path, join(folder, path), { recursive: true });
   }
+  unlinkSourceFiles(folder);
   const archive = join(release, `${name}-linux-${processor}.tar.gz`);
   run('tar', ['-czf', `${archive}.partial`, '--owner=0', '--group=0', '-C', release, name]);
   renameSync(`${archive}.partial`, archive);
