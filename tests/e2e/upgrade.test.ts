@@ -1,4 +1,4 @@
-// Three peers of the first release are replaced by this build and back, one by one, while clients write and read.
+// Three peers of each release are replaced by this build and back, one by one, while clients write and read.
 
 import assert from 'node:assert/strict';
 import { cpSync, rmSync } from 'node:fs';
@@ -12,6 +12,7 @@ import { nodeDisk, surveyLog } from '../../consensus/index.ts';
 import { HANG_MS } from '../patience.ts';
 import { PROGRAM } from '../program.ts';
 import { isReady, PODS_PATH } from './cluster.ts';
+import type { ReleasedVersion } from './released-build.ts';
 import { releasedProgram } from './released-build.ts';
 import { createSmallZone, eventually, insist } from './small-zone.ts';
 import type { SmallZone } from './small-zone.ts';
@@ -196,149 +197,161 @@ async function startAsService(zone: SmallZone, name: string): Promise<void> {
   }
 }
 
-describe('an upgrade from the first release', function () {
-  // Nine peers are replaced, one after the other.
-  this.timeout(45 * 60_000);
-  let old: string;
-
-  before(async () => {
-    old = await releasedProgram('0.1.0');
-  });
-
-  it('goes one by one, back and finally through, and nobody notices', async () => {
-    const zone = createSmallZone();
-    let writer!: ReturnType<typeof writeSteadily>;
-    let reader!: ReturnType<typeof readSteadily>;
-    let crew = 1;
-    /** Where the Service is reached, in the order of the names. */
-    let addresses: readonly string[] = [];
-    const skein = (words: readonly string[], input?: string) =>
-      insist(() => zone.skein('ada', words, input));
-    const replace = async (name: string, program: string): Promise<void> => {
-      await zone.stop(name);
-      await Promise.all([writer.next(), reader.next()]);
-      zone.install(name, program);
-      await startAsService(zone, name);
-      // The next one may only go once this one serves again.
-      const front = addresses[NAMES.findIndex((one) => one === name)]!;
-      const from = addresses.find((address) => address !== front)!;
+/** Takes a zone of this build from format level 1 to 2, which seals Secrets and locks the program `old` out. */
+async function raiseFormatLevel(
+  zone: SmallZone,
+  old: string,
+  served: () => Promise<unknown>,
+): Promise<void> {
+  await eventually(
+    () => zone.skein('ada', ['upgrade']),
+    ({ out }) => /at level 1 and can rise to 2[^]*Next: skein upgrade finish/.test(out),
+  );
+  await insist(() => zone.skein('ada', ['upgrade', 'finish']));
+  await served();
+  await insist(() => zone.skein('ada', ['apply', '-f', '-'], secretOf('new')));
+  // All peers have the same log.
+  await eventually(
+    () => sealedAt(zone, 'eve'),
+    (all) => all['old'] === true && all['new'] === true,
+  );
+  for (const name of NAMES) {
+    for (const secret of ['old', 'new']) {
+      const path = `${SECRETS_PATH}/${secret}`;
       await eventually(
-        () => read(from, front),
-        (answer) => answer === 'here',
+        () => zone.at(name).json<{ data: { code: string } }>({ path }),
+        ({ data }) => Buffer.from(data.code, 'base64').toString() === `code-of-${secret}`,
       );
-      await Promise.all([writer.next(), reader.next()]);
-    };
-    /** The one peer with another program leads, and all duties are with the others, which took them while it was away. */
-    const scaleUnder = async (leader: string): Promise<void> => {
-      const others = NAMES.filter((name) => name !== leader);
-      await skein(['cordon', ...others]);
-      await eventually(
-        () => zone.leader('ada'),
-        (now) => now === leader,
-      );
-      crew += 1;
-      await skein(['scale', 'deployment/crew', `--replicas=${crew}`]);
-      await eventually(
-        () => podsOf(zone, 'crew'),
-        (all) => all.length === crew && all.every(isReady),
-      );
-      await skein(['uncordon', ...others]);
-    };
-    /** The leader comes first or last. `meanwhile` is done once the first peer is another than the others. */
-    const replaceAll = async (
-      program: string,
-      isLeaderFirst: boolean,
-      meanwhile?: (first: string) => Promise<void>,
-    ): Promise<void> => {
-      const leader = await zone.leader('ada');
-      const others = NAMES.filter((name) => name !== leader);
-      const [first, ...rest] = isLeaderFirst ? [leader, ...others] : [...others, leader];
-      await replace(first, program);
-      await meanwhile?.(first);
-      for (const name of rest) await replace(name, program);
-    };
-    try {
-      for (const name of NAMES) {
-        zone.install(name, old);
-        await zone.start(name);
-      }
-      await skein(['apply', '-f', '-'], `${WEB}---\n${secretOf('old')}`);
-      const pods = await eventually(
-        () => podsOf(zone, 'web'),
-        (all) => all.length === 3 && all.every(isReady),
-      );
-      addresses = await Promise.all(
-        NAMES.map(async (name) => (await zone.status(name)).nodeAddress!),
-      );
-      writer = writeSteadily(zone);
-      reader = readSteadily(addresses);
-
-      await replaceAll(PROGRAM, true, async (first) => {
-        await scaleUnder(first);
-        const { err } = await zone.skein(first, ['logs', '--all', '--since', '1h']);
-        assert.equal(err.match(/did not answer: its version of Skein is too old/g)?.length, 2, err);
-      });
-      await eventually(
-        () => zone.skein('ada', ['upgrade']),
-        ({ out }) => /at level 1 and can rise to 2[^]*Next: skein upgrade finish/.test(out),
-      );
-      await replaceAll(old, false, scaleUnder);
-      await replaceAll(PROGRAM, false);
-
-      await skein(['upgrade', 'finish']);
-      await Promise.all([writer.next(), reader.next()]);
-      await skein(['apply', '-f', '-'], secretOf('new'));
-      // All peers have the same log.
-      await eventually(
-        () => sealedAt(zone, 'eve'),
-        (all) => all['old'] === true && all['new'] === true,
-      );
-      for (const name of NAMES) {
-        for (const secret of ['old', 'new']) {
-          const path = `${SECRETS_PATH}/${secret}`;
-          await eventually(
-            () => zone.at(name).json<{ data: { code: string } }>({ path }),
-            ({ data }) => Buffer.from(data.code, 'base64').toString() === `code-of-${secret}`,
-          );
-        }
-      }
-
-      await zone.stop('eve');
-      zone.install('eve', old);
-      // A service manager starts it again and again: a stream that comes too early can end this version before it speaks.
-      const remedy = /run the newest program of the zone on this peer/;
-      do {
-        await zone.start('eve').catch(() => undefined);
-        await zone.exited('eve');
-      } while (!remedy.test(zone.logOf('eve')));
-      zone.install('eve', PROGRAM);
-      await zone.start('eve');
-      zone.install('fay', old);
-      await assert.rejects(
-        zone.start('fay'),
-        /too old for this cluster: .* install the version that its peers run/,
-      );
-      await Promise.all([writer.stop(), reader.stop()]);
-
-      const kept = new Set((await listed(zone, MAPS_PATH)).map(nameOf));
-      assert.deepEqual(
-        writer.written.filter((name) => !kept.has(name)),
-        [],
-      );
-      const uid = ({ metadata }: ApiObject): string => metadata?.uid ?? '';
-      const now = await podsOf(zone, 'web');
-      assert.deepEqual(now.map(uid).sort(), pods.map(uid).sort());
-      assert.ok(now.every(hasNeverRestarted), JSON.stringify(now.map(({ status }) => status)));
-    } finally {
-      await Promise.allSettled([writer?.stop(), reader?.stop()]);
-      await skein(['delete', 'deployment/web', 'deployment/crew', '--ignore-not-found']);
-      await eventually(
-        () => listed(zone, PODS_PATH),
-        (all) => all.length === 0,
-      );
-      await zone.end();
     }
-  });
+  }
+
+  await zone.stop('eve');
+  zone.install('eve', old);
+  // A service manager starts it again and again: a stream that comes too early can end this version before it speaks.
+  const remedy = /run the newest program of the zone on this peer/;
+  do {
+    await zone.start('eve').catch(() => undefined);
+    await zone.exited('eve');
+  } while (!remedy.test(zone.logOf('eve')));
+  zone.install('eve', PROGRAM);
+  await zone.start('eve');
+  zone.install('fay', old);
+  await assert.rejects(
+    zone.start('fay'),
+    /too old for this cluster: .* install the version that its peers run/,
+  );
+}
+
+async function upgradeFrom(version: ReleasedVersion): Promise<void> {
+  const old = await releasedProgram(version);
+  const zone = createSmallZone();
+  let writer!: ReturnType<typeof writeSteadily>;
+  let reader!: ReturnType<typeof readSteadily>;
+  let crew = 1;
+  /** Where the Service is reached, in the order of the names. */
+  let addresses: readonly string[] = [];
+  const skein = (words: readonly string[], input?: string) =>
+    insist(() => zone.skein('ada', words, input));
+  const replace = async (name: string, program: string): Promise<void> => {
+    await zone.stop(name);
+    await Promise.all([writer.next(), reader.next()]);
+    zone.install(name, program);
+    await startAsService(zone, name);
+    // The next one may only go once this one serves again.
+    const front = addresses[NAMES.findIndex((one) => one === name)]!;
+    const from = addresses.find((address) => address !== front)!;
+    await eventually(
+      () => read(from, front),
+      (answer) => answer === 'here',
+    );
+    await Promise.all([writer.next(), reader.next()]);
+  };
+  /** The one peer with another program leads, and all duties are with the others, which took them while it was away. */
+  const scaleUnder = async (leader: string): Promise<void> => {
+    const others = NAMES.filter((name) => name !== leader);
+    await skein(['cordon', ...others]);
+    await eventually(
+      () => zone.leader('ada'),
+      (now) => now === leader,
+    );
+    crew += 1;
+    await skein(['scale', 'deployment/crew', `--replicas=${crew}`]);
+    await eventually(
+      () => podsOf(zone, 'crew'),
+      (all) => all.length === crew && all.every(isReady),
+    );
+    await skein(['uncordon', ...others]);
+  };
+  /** The leader comes first or last. `meanwhile` is done once the first peer is another than the others. */
+  const replaceAll = async (
+    program: string,
+    isLeaderFirst: boolean,
+    meanwhile?: (first: string) => Promise<void>,
+  ): Promise<void> => {
+    const leader = await zone.leader('ada');
+    const others = NAMES.filter((name) => name !== leader);
+    const [first, ...rest] = isLeaderFirst ? [leader, ...others] : [...others, leader];
+    await replace(first, program);
+    await meanwhile?.(first);
+    for (const name of rest) await replace(name, program);
+  };
+  try {
+    for (const name of NAMES) {
+      zone.install(name, old);
+      await zone.start(name);
+    }
+    await skein(['apply', '-f', '-'], `${WEB}---\n${secretOf('old')}`);
+    const pods = await eventually(
+      () => podsOf(zone, 'web'),
+      (all) => all.length === 3 && all.every(isReady),
+    );
+    addresses = await Promise.all(
+      NAMES.map(async (name) => (await zone.status(name)).nodeAddress!),
+    );
+    writer = writeSteadily(zone);
+    reader = readSteadily(addresses);
+
+    await replaceAll(PROGRAM, true, async (first) => {
+      await scaleUnder(first);
+      const { err } = await zone.skein(first, ['logs', '--all', '--since', '1h']);
+      const tooOld = err.match(/did not answer: its version of Skein is too old/g) ?? [];
+      assert.equal(tooOld.length, version === '0.1.0' ? 2 : 0, err);
+    });
+    await replaceAll(old, false, scaleUnder);
+    if (version === '0.1.0') {
+      await replaceAll(PROGRAM, false);
+      await raiseFormatLevel(zone, old, () => Promise.all([writer.next(), reader.next()]));
+    }
+    await Promise.all([writer.stop(), reader.stop()]);
+
+    const kept = new Set((await listed(zone, MAPS_PATH)).map(nameOf));
+    assert.deepEqual(
+      writer.written.filter((name) => !kept.has(name)),
+      [],
+    );
+    const uid = ({ metadata }: ApiObject): string => metadata?.uid ?? '';
+    const now = await podsOf(zone, 'web');
+    assert.deepEqual(now.map(uid).sort(), pods.map(uid).sort());
+    assert.ok(now.every(hasNeverRestarted), JSON.stringify(now.map(({ status }) => status)));
+  } finally {
+    await Promise.allSettled([writer?.stop(), reader?.stop()]);
+    await skein(['delete', 'deployment/web', 'deployment/crew', '--ignore-not-found']);
+    await eventually(
+      () => listed(zone, PODS_PATH),
+      (all) => all.length === 0,
+    );
+    await zone.end();
+  }
+}
+
+describe('an upgrade', function () {
+  // Up to nine peers are replaced, one after the other.
+  this.timeout(25 * 60_000);
+
+  it('from 0.1.0 goes one by one, back and finally through, and nobody notices', () =>
+    upgradeFrom('0.1.0'));
+
+  it('from 0.2.0 goes one by one and back, and nobody notices', () => upgradeFrom('0.2.0'));
 });
 
 const hasNeverRestarted = ({ status }: ApiObject): boolean =>
