@@ -1,73 +1,79 @@
-// Runs the tests. All of them: three runs of mocha at once, where those in virtual time take what those with real peers leave
-// of the processors. `--unit`: what needs neither whole programs nor packages. `--quick`: single files alone.
+// Runs a suite of tests/suites.ts, and ends with one line of counts.
+//
+//   node scripts/test.mjs SUITE [PART…] [MOCHA'S FLAGS]     as in `npm run test:system -- acceptance --grep HTTPS`
+//
+// SUITE is `default`, `system` or `long`, or a subset of `default`: `unit` (no whole peers) or `quick` (single source files).
+
 import { spawn } from 'node:child_process';
 import { createRequire } from 'node:module';
-import { constants, setPriority } from 'node:os';
 import { quickTests } from '../dist/tests/quick-tests.js';
+import { batchesOf, PARTS } from '../dist/tests/suites.js';
+import { stop } from './commands.mjs';
 
 const mocha = createRequire(import.meta.url).resolve('mocha/bin/mocha.js');
-const all = 'dist/tests/**/*.test.js';
-const virtual = [
-  'dist/tests/{consensus,linearizability,runtime,simulation}/**/*.test.js',
-  'dist/tests/mesh/{facts,membership}/*.test.js',
-  'dist/tests/actors/{kinds,objects}/**/*.test.js',
-  'dist/tests/actors/zone/{duties,replication,scheduling}/**/*.test.js',
-  'dist/tests/actors/zone/admission/thirteen-months.test.js',
-];
-/** Real peers that mostly wait, for certificates and patience to end. */
-const waiting = [
-  'e2e/belonging',
-  'e2e/departure',
-  'e2e/first-flight',
-  'e2e/recover',
-  'e2e/renewal',
-  'mesh/libp2p/hostile-doors',
-].map((name) => `dist/tests/${name}.test.js`);
-const programs = 'dist/tests/{clients,containerd,e2e,torture}/**';
 
-const words = process.argv.slice(2);
-const modes = ['--quick', '--unit'];
-const mode = modes.find((one) => words.includes(one));
-/** For each run: `npm test -- --grep leader`. */
-const asked = words.filter((word) => !modes.includes(word));
-const env = mode === undefined ? process.env : { ...process.env, SKEIN_PACKAGES: 'none' };
+const [suite, ...args] = process.argv.slice(2);
+const firstFlag = args.findIndex((arg) => arg.startsWith('-'));
+const names = firstFlag < 0 ? args : args.slice(0, firstFlag);
+const flags = args.slice(names.length);
 
-const start = (more, stdio) => spawn(process.execPath, [mocha, ...more, ...asked], { stdio, env });
-const ended = (child) => new Promise((done) => child.on('close', (code) => done(code ?? 1)));
+const total = { passing: 0, failing: 0, pending: 0 };
+/** The reports of failures, repeated at the end so that they stand together. */
+const failures = [];
 
-/** Runs beside the one that is seen. Its report is short, and said at the end: so the failures of all stand together. */
-function startBeside(more) {
-  const child = start(['--reporter=dot', ...more], ['ignore', 'pipe', 'pipe']);
-  const chunks = [];
-  for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => chunks.push(text));
-  return { pid: child.pid, ended: ended(child), said: () => Buffer.concat(chunks) };
-}
-
-function runQuick() {
-  const files = quickTests().map((name) => `dist/${name}.js`);
-  return ended(start(['--parallel', '--jobs=2', '--reporter=dot', ...files], 'inherit'));
-}
-
-async function runAll() {
-  const ignored = mode === '--unit' ? [`--ignore=${programs}`] : [];
-  const seen = ended(
-    start(
-      [all, ...[...virtual, ...waiting].map((glob) => `--ignore=${glob}`), ...ignored],
-      'inherit',
-    ),
-  );
-  const waits = startBeside([...waiting, ...ignored]);
-  // Whoever gets what is left may take long.
-  const takesRest = startBeside(['--parallel', '--jobs=2', '--timeout=3600000', ...virtual]);
-  setPriority(takesRest.pid, constants.priority.PRIORITY_LOW);
-
-  const codes = [await seen];
-  for (const run of [waits, takesRest]) {
-    codes.push(await run.ended);
-    process.stdout.write(run.said());
+/** Runs one mocha process. Its output is printed when it has ended, so that outputs do not interleave. */
+async function runBatch({ name, files }) {
+  const startMs = performance.now();
+  const compiled = files.map((file) => `dist/${file.replace(/\.ts$/, '.js')}`);
+  const reporter = `--reporter=${files.length === 1 ? 'spec' : 'dot'}`;
+  const child = spawn(process.execPath, [mocha, reporter, '--no-color', ...compiled, ...flags], {
+    stdio: ['ignore', 'pipe', 'pipe'],
+  });
+  let output = '';
+  for (const stream of [child.stdout, child.stderr]) {
+    stream.setEncoding('utf8').on('data', (text) => (output += text));
   }
-  return Math.max(...codes);
+  const code = await new Promise((done) => child.on('close', done));
+  const summary = /^ {2}(\d+) passing.*\n(?: {2}(\d+) pending\n)?(?: {2}(\d+) failing\n)?/m.exec(
+    output,
+  );
+  const [, passing = 0, pending = 0, failing = 0] = summary ?? [];
+  const isFailed = code !== 0 || summary === null;
+  total.passing += Number(passing);
+  total.pending += Number(pending);
+  // A process that crashed counts as a failure too.
+  total.failing += Math.max(Number(failing), Number(isFailed));
+  const seconds = Math.round((performance.now() - startMs) / 1_000);
+  const heading = `=== ${name}: ${isFailed ? 'FAILED' : 'ok'} in ${seconds} s`;
+  console.log(`${heading}\n${output.trimEnd()}\n`);
+  if (isFailed) failures.push(`${heading}\n${output.slice(summary?.index)}`);
 }
 
-const code = await (mode === '--quick' ? runQuick() : runAll());
-process.exitCode = code === 0 ? 0 : 1;
+async function runPart(part) {
+  const queue = [...batchesOf(part)];
+  const work = async () => {
+    while (queue.length > 0) await runBatch(queue.shift());
+  };
+  await Promise.all(Array.from({ length: part.jobs }, work));
+}
+
+function askedParts() {
+  const parts = PARTS.filter((part) => part.suite === (suite === 'unit' ? 'default' : suite));
+  const asked = suite === 'unit' ? ['unit'] : names;
+  const known = parts.map(({ name }) => name);
+  const unknown = asked.find((name) => !known.includes(name));
+  if (unknown !== undefined) stop(`there is no part ${unknown}: the parts are ${known.join(', ')}`);
+  return parts.filter(({ name }) => asked.length === 0 || asked.includes(name));
+}
+
+if (suite === 'quick') {
+  flags.push('--parallel', '--jobs=2');
+  await runBatch({ name: 'quick', files: quickTests().map((name) => `${name}.ts`) });
+} else if (suite === 'long') {
+  for (const part of askedParts()) await runPart(part);
+} else {
+  await Promise.all(askedParts().map(runPart));
+}
+for (const failure of failures) console.log(failure);
+console.log(`${total.passing} passed, ${total.failing} failed, ${total.pending} skipped`);
+process.exitCode = total.failing === 0 && total.passing > 0 ? 0 : 1;

@@ -1,10 +1,11 @@
 // The house as a test: arrows between folders, and who may touch the outside world.
 
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, normalize, relative } from 'node:path';
 import { adapters } from './house-adapters.ts';
 import { quickTests } from './quick-tests.ts';
+import { batchesOf, PARTS } from './suites.ts';
 
 const lineMax = 400;
 const root = process.cwd();
@@ -266,6 +267,26 @@ describe('the house', () => {
         .map((found) => `${name}: ${arrow(found)}`),
     );
     assert.deepEqual(wrong, []);
+  });
+
+  it('names only test files that exist in the table of suites', () => {
+    const named = PARTS.flatMap(({ patterns }) => patterns).filter((one) => !one.includes('*'));
+    assert.deepEqual(
+      named.filter((name) => !existsSync(`tests/${name}.test.ts`)),
+      [],
+    );
+  });
+
+  it('keeps tests that need root, packages or downloads out of `npm test`: see tests/suites.ts', () => {
+    const needsSystem =
+      /\b(needsRoot|needsMounts|\w+OrSkip|missingPackages|startBrowser|useEtcd|(machine|kernel|otherKernel|namespace|sandbox)Trouble)\(/;
+    const files = PARTS.filter(({ suite }) => suite === 'default')
+      .flatMap(batchesOf)
+      .flatMap((batch) => batch.files);
+    assert.deepEqual(
+      files.filter((file) => needsSystem.test(textOf(file))),
+      [],
+    );
   });
 });
 

@@ -3,13 +3,13 @@
 import type { Context } from 'mocha';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { install } from './debian-packages.ts';
+import { missingPackages } from './debian-packages.ts';
 import type { DebianPackage } from './debian-packages.ts';
 import { skipBecause } from './skip-because.ts';
 
 const run = promisify(execFile);
 
-/** Installs what the programs need. Where there can be no such network, says why and skips what asks. */
+/** Where there can be no such network, or a package is missing, says why and skips what asks. */
 export async function ownNetworkOrSkip(
   context: Context,
   packages: readonly DebianPackage[],
@@ -19,6 +19,6 @@ export async function ownNetworkOrSkip(
 
 async function findTrouble(packages: readonly DebianPackage[]): Promise<string | undefined> {
   if (process.platform !== 'linux' || process.getuid?.() !== 0) return 'it needs Linux and root';
-  const missing = await install(packages);
+  const missing = missingPackages(packages);
   return missing ?? (await run('unshare', ['-n', 'true']).then(() => undefined, String));
 }

@@ -1,12 +1,25 @@
 // For tests of what not every machine can do.
 
-import type { Context } from 'mocha';
+import type { Context, Runnable, Suite } from 'mocha';
+
+/** By the test that was skipped, or by the suite whose hook skipped it. */
+const messages = new WeakMap<Runnable | Suite, string>();
+
+/** What `skipBecause` said of a test or of a suite around it. */
+export const skipMessageOf = (skipped: Runnable | Suite | undefined): string | undefined =>
+  skipped === undefined ? undefined : (messages.get(skipped) ?? skipMessageOf(skipped.parent));
 
 /** Skips what `context` belongs to and says why; goes on where there is no reason. */
 export function skipBecause(context: Context, missing: string, why: string | undefined): void {
-  if (why === undefined) return;
-  process.stderr.write(`    no ${missing} here: ${why}\n`);
-  context.skip();
+  if (why !== undefined) skip(context, missing, why);
+}
+
+export function skip(context: Context, missing: string, why: string): never {
+  const message = `no ${missing} here: ${why}`;
+  const running = context.runnable();
+  messages.set('type' in running && running.type === 'hook' ? running.parent! : running, message);
+  process.stderr.write(`    ${message}\n`);
+  return context.skip();
 }
 
 export const needsLinux = (context: Context): void =>

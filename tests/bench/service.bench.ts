@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { machineTrouble } from '../containerd/machine.ts';
-import { install } from '../debian-packages.ts';
+import { missingPackages } from '../debian-packages.ts';
 import { startMachineZone } from '../e2e/machine-zone.ts';
 import { untilWritten } from '../e2e/small-zone.ts';
 import { serverOf } from './api/api-server.ts';
@@ -44,7 +44,7 @@ const PEER = 'peer-1';
 const FRONT_PORT = 8081;
 
 const missing =
-  (await machineTrouble()) ?? (await install([{ name: 'wrk', holds: '/usr/bin/wrk' }]));
+  (await machineTrouble()) ?? missingPackages([{ name: 'wrk', holds: '/usr/bin/wrk' }]);
 if (missing !== undefined) throw new Error(missing);
 const without = options.alone
   ? '--alone'

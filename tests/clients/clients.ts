@@ -16,6 +16,7 @@ import {
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { oneAtATime } from '../one-at-a-time.ts';
+import { skip } from '../skip-because.ts';
 
 const execute = promisify(execFile);
 
@@ -135,9 +136,7 @@ export async function clientsOrSkip(
   release: ClientRelease,
 ): Promise<Clients> {
   const clients = await clientsOf(release);
-  if (typeof clients !== 'string') return clients;
-  process.stderr.write(`${clients}\n`);
-  return context.skip();
+  return typeof clients === 'string' ? skip(context, 'clients', clients) : clients;
 }
 
 /** The path of Prometheus, beside which promtool lies; where it cannot be had, says why and skips what asks. */
@@ -150,8 +149,7 @@ export async function prometheusOrSkip(context: Mocha.Context): Promise<string> 
     await command(program, ['--version'], home);
     return program;
   } catch (error) {
-    process.stderr.write(`Prometheus cannot be had here: ${(error as Error).message}\n`);
-    return context.skip();
+    return skip(context, 'Prometheus', (error as Error).message);
   }
 }
 
@@ -174,8 +172,7 @@ export async function typedClientOrSkip(context: Mocha.Context): Promise<string>
     await fetchOnce(home, { fetch }, [name], 'go');
     return join(home, name);
   } catch (error) {
-    process.stderr.write(`no client in Go can be built here: ${(error as Error).message}\n`);
-    return context.skip();
+    return skip(context, 'client in Go', (error as Error).message);
   }
 }
 
@@ -211,8 +208,7 @@ export async function shellsOrSkip(context: Mocha.Context): Promise<Shells> {
       fish: { program: join(home, programs[1]), environment },
     };
   } catch (error) {
-    process.stderr.write(`zsh and fish cannot be had here: ${(error as Error).message}\n`);
-    return context.skip();
+    return skip(context, 'zsh and fish', (error as Error).message);
   }
 }
 

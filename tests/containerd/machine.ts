@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { install } from '../debian-packages.ts';
+import { missingPackages } from '../debian-packages.ts';
 import { HANG_MS } from '../patience.ts';
 import { skipBecause } from '../skip-because.ts';
 import { places, writeEngineConfig } from './engine-config.ts';
@@ -66,13 +66,13 @@ const packages = [
 
 let trouble: Promise<string | undefined> | undefined;
 
-/** Why there can be no machines here, as a sentence; undefined when there can. Installs what is missing. */
+/** Why there can be no machines here, as a sentence; undefined when there can. */
 export const machineTrouble = (): Promise<string | undefined> => (trouble ??= findTrouble());
 
 async function findTrouble(): Promise<string | undefined> {
   if (process.platform !== 'linux') return 'containers need Linux';
   if (process.getuid?.() !== 0) return 'containers need root';
-  const missing = await install(packages);
+  const missing = missingPackages(packages);
   if (missing !== undefined) return missing;
   // A machine of a test may itself be a container without these rights.
   const probe = 'mkdir -p /run/netns && mount -t tmpfs none /mnt && ip link add probe type bridge';

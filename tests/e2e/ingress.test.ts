@@ -7,7 +7,7 @@ import { request as requestTls } from 'node:https';
 import type { Ingress } from 'kubernetes-types/networking/v1.d.ts';
 import { createAuthority } from '../actors/api/certificates.ts';
 import { machinesOrSkip } from '../containerd/machine.ts';
-import { install } from '../debian-packages.ts';
+import { missingPackages } from '../debian-packages.ts';
 import { skipBecause } from '../skip-because.ts';
 import { startMachineZone } from './machine-zone.ts';
 import type { MachineZone } from './machine-zone.ts';
@@ -84,7 +84,11 @@ describe('an Ingress', function () {
 
   before(async function () {
     await machinesOrSkip(this);
-    skipBecause(this, 'haproxy', await install([{ name: 'haproxy', holds: '/usr/sbin/haproxy' }]));
+    skipBecause(
+      this,
+      'haproxy',
+      missingPackages([{ name: 'haproxy', holds: '/usr/sbin/haproxy' }]),
+    );
     zone = await startMachineZone(2);
     const authority = await createAuthority();
     ca = authority.certificate;

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { DIAL_REASON } from '../../mesh/index.ts';
-import { install } from '../debian-packages.ts';
+import { missingPackages } from '../debian-packages.ts';
 import { HANG_MS } from '../patience.ts';
 import { skipBecause } from '../skip-because.ts';
 import { sandboxTrouble, tryInside } from '../torture/sandbox.ts';
@@ -18,9 +18,9 @@ const packages = [
 ];
 const limitMs = 5 * HANG_MS;
 
-/** Why it cannot be done here, as a sentence; undefined when it can. Installs what is missing. */
-async function natTrouble(): Promise<string | undefined> {
-  const trouble = (await install(packages)) ?? sandboxTrouble();
+/** Why it cannot be done here, as a sentence; undefined when it can. */
+function natTrouble(): string | undefined {
+  const trouble = missingPackages(packages) ?? sandboxTrouble();
   if (trouble !== undefined) return trouble;
   return tryInside(NAT_PROBE) ? undefined : 'the kernel has no masquerading';
 }
@@ -35,8 +35,8 @@ const observe = (): Promise<NatReport> =>
 
 describe('peers across clouds', function () {
   this.timeout(limitMs + 10_000);
-  before(async function () {
-    skipBecause(this, 'routers', await natTrouble());
+  before(function () {
+    skipBecause(this, 'routers', natTrouble());
   });
 
   it('are relayed where they must be and direct where they can', async () => {

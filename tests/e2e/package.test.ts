@@ -3,9 +3,7 @@
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { skipBecause } from '../skip-because.ts';
 import { somePorts } from '../some-ports.ts';
-import type { Ran } from './cluster.ts';
 import { run, temporaryDirectory } from './cluster.ts';
 import type { Spoken } from './spoken-program.ts';
 import { startSpoken } from './spoken-program.ts';
@@ -38,13 +36,7 @@ describe('the package', function () {
     return text();
   }
 
-  before(async function () {
-    let machine: Ran = { code: 1, out: '', err: 'SKEIN_PACKAGES=none' };
-    if (process.env['SKEIN_PACKAGES'] !== 'none') machine = await run('npm', ['ping']);
-    skipBecause(this, 'registry', machine.code === 0 ? undefined : machine.err);
-    const { code, err } = await run('git', ['rev-parse', 'HEAD']);
-    skipBecause(this, 'clone', code === 0 ? undefined : err);
-
+  before(async () => {
     ({ path: home, remove } = temporaryDirectory());
     // How this machine reaches the registry, and what it has of it, is nothing that a person sees of npm.
     const [cache = '', userconfig = ''] = await Promise.all(

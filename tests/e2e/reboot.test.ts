@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { besideMachine } from '../containerd/machine-network.ts';
 import { givePower, takePower } from '../containerd/machine-power.ts';
 import { machinesOrSkip } from '../containerd/machine.ts';
-import { install } from '../debian-packages.ts';
+import { missingPackages } from '../debian-packages.ts';
 import { HANG_MS } from '../patience.ts';
 import { skipBecause } from '../skip-because.ts';
 import { isReady, temporaryDirectory, untilPods } from './cluster.ts';
@@ -148,7 +148,11 @@ describe('customers of a Service on three machines', function () {
 
   before(async function () {
     await machinesOrSkip(this);
-    skipBecause(this, 'haproxy', await install([{ name: 'haproxy', holds: '/usr/sbin/haproxy' }]));
+    skipBecause(
+      this,
+      'haproxy',
+      missingPackages([{ name: 'haproxy', holds: '/usr/sbin/haproxy' }]),
+    );
     zone = await startMachineZone(3, { hasPodNetwork: false });
     await doing('peer-1', ['network', 'set', '--trusted-lan', 'yes', '--pool', `${POOL}-${POOL}`]);
     const { image, inside } = zone.machineOf('peer-1');

@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process';
 import { copyFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { install } from '../debian-packages.ts';
+import { missingPackages } from '../debian-packages.ts';
 
 const run = promisify(execFile);
 
@@ -28,7 +28,7 @@ int main(int count, char **words) {
 /** Puts the programs into a directory, which pods mount at /resolvers. Returns why there is none for musl, if so. */
 export async function makeResolvers(directory: string): Promise<string | undefined> {
   copyFileSync('/usr/bin/getent', join(directory, 'getent'));
-  const why = await install([
+  const why = missingPackages([
     { name: 'gcc', holds: '/usr/bin/gcc' },
     { name: 'musl-tools', holds: '/usr/bin/musl-gcc' },
   ]);

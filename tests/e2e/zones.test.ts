@@ -3,7 +3,7 @@
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { install } from '../debian-packages.ts';
+import { missingPackages } from '../debian-packages.ts';
 import { HANG_MS } from '../patience.ts';
 import { skipBecause } from '../skip-because.ts';
 import { sandboxTrouble, tryInside } from '../torture/sandbox.ts';
@@ -17,8 +17,8 @@ const packages = [
 ];
 const limitMs = 5 * HANG_MS;
 
-async function trouble(): Promise<string | undefined> {
-  const found = (await install(packages)) ?? sandboxTrouble();
+function trouble(): string | undefined {
+  const found = missingPackages(packages) ?? sandboxTrouble();
   if (found !== undefined) return found;
   return tryInside(NAT_PROBE) ? undefined : 'the kernel has no masquerading';
 }
@@ -33,8 +33,8 @@ const observe = (): Promise<ZonesReport> =>
 
 describe('zones across clouds', function () {
   this.timeout(limitMs + 10_000);
-  before(async function () {
-    skipBecause(this, 'zones behind routers', await trouble());
+  before(function () {
+    skipBecause(this, 'zones behind routers', trouble());
   });
 
   it('answer for each other, and go on when one of them dies', async () => {

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { HANG_MS } from '../patience.ts';
+import { skipBecause } from '../skip-because.ts';
 import { sandboxTrouble } from './sandbox.ts';
 
 const program = fileURLToPath(new URL('./run.js', import.meta.url));
@@ -42,7 +43,6 @@ const summaryOf = (text: string): Summary =>
 
 describe('three real peers under torture', function () {
   this.timeout(limitMs + 10_000);
-  const trouble = sandboxTrouble();
 
   it('lose no acknowledged write when they are killed, frozen and ended', async () => {
     const { code, text } = await play(
@@ -58,15 +58,12 @@ describe('three real peers under torture', function () {
     assert.ok(summary.acknowledged > 0, text);
   });
 
-  const cuts = trouble === undefined ? it : it.skip;
-  cuts(
-    `lose none when networks are cut and disks full${trouble === undefined ? '' : `: ${trouble}`}`,
-    async () => {
-      const { code, text } = await play('--rounds', '2', '--blows', 'cut,full-disk,kill');
-      assert.equal(code, 0, text);
-      const summary = summaryOf(text);
-      assert.equal(summary.rounds, 2);
-      assert.ok(summary.acknowledged > 0, text);
-    },
-  );
+  it('lose none when networks are cut and disks full', async function () {
+    skipBecause(this, 'sandbox', sandboxTrouble());
+    const { code, text } = await play('--rounds', '2', '--blows', 'cut,full-disk,kill');
+    assert.equal(code, 0, text);
+    const summary = summaryOf(text);
+    assert.equal(summary.rounds, 2);
+    assert.ok(summary.acknowledged > 0, text);
+  });
 });

@@ -5,7 +5,7 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { install } from '../../debian-packages.ts';
+import { missingPackages } from '../../debian-packages.ts';
 import { median } from '../consensus/contender.ts';
 import { measure } from '../consensus/round.ts';
 import { startSkein } from '../consensus/skein-contender.ts';
@@ -71,7 +71,7 @@ const perf = async (...words: string[]): Promise<string> =>
   (await promisify(execFile)('perf', words, { maxBuffer: Infinity })).stdout;
 
 export async function traceWrites(directory: string): Promise<unknown> {
-  const trouble = await install([{ name: 'linux-perf', holds: '/usr/bin/perf' }]);
+  const trouble = missingPackages([{ name: 'linux-perf', holds: '/usr/bin/perf' }]);
   if (trouble !== undefined) throw new Error(trouble);
   const file = join(directory, 'writes.perf');
   const skein = await startSkein(directory, 'replica');

@@ -5,7 +5,7 @@ import { AxeBuilder } from '@axe-core/playwright';
 import type { Context } from 'mocha';
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { chromium } from 'playwright-core';
-import { install } from '../../debian-packages.ts';
+import { missingPackages } from '../../debian-packages.ts';
 import { HANG_MS } from '../../patience.ts';
 import { skipBecause } from '../../skip-because.ts';
 
@@ -22,7 +22,7 @@ export interface OpenedPage {
 
 /** Skips what `context` belongs to where there is no Chromium. */
 export async function startBrowser(context: Context): Promise<Browser> {
-  const why = await install([{ name: 'chromium', holds: PROGRAM }]);
+  const why = missingPackages([{ name: 'chromium', holds: PROGRAM }]);
   skipBecause(context, 'browser', why);
   // It draws with the processor either way, and this way with much less of it.
   const light = ['--disable-gpu', '--disable-software-rasterizer'];

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import type { Context } from 'mocha';
 import type { Revision } from '../../../consensus/index.ts';
 import { assert } from '../../../runtime/index.ts';
-import { install } from '../../debian-packages.ts';
+import { missingPackages } from '../../debian-packages.ts';
 import { etcdServer } from './debian-etcd.ts';
 import { createEtcdContestant, wire } from './etcd-contestant.ts';
 import type { EtcdContestant } from './etcd-contestant.ts';
@@ -28,7 +28,7 @@ export function useEtcd(): () => EtcdOracle {
   let oracle: EtcdOracle | undefined;
   let stop = async (): Promise<void> => {};
   before('start etcd', async function (this: Context) {
-    skipBecause(this, 'etcd', await install([etcdServer]));
+    skipBecause(this, 'etcd', missingPackages([etcdServer]));
     const directory = await mkdtemp(join(tmpdir(), 'skein-etcd-'));
     const [clientPort, peerPort] = await somePorts(2);
     const plans = [{ name: 'oracle', clientPort: clientPort!, peerPort: peerPort! }];

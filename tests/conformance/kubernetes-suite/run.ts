@@ -11,7 +11,7 @@ import { promisify } from 'node:util';
 import { createRegistry } from '../../containerd/image-registry.ts';
 import { besideMachine } from '../../containerd/machine-network.ts';
 import { machineTrouble } from '../../containerd/machine.ts';
-import { install } from '../../debian-packages.ts';
+import { missingPackages } from '../../debian-packages.ts';
 import { startMachineZone } from '../../e2e/machine-zone.ts';
 import type { MachineZone } from '../../e2e/machine-zone.ts';
 import { eventually } from '../../e2e/small-zone.ts';
@@ -70,7 +70,7 @@ async function runSuite(zone: MachineZone): Promise<number> {
   return (code as number | null) ?? 1;
 }
 
-const trouble = (await machineTrouble()) ?? (await install(IMAGE_PACKAGES));
+const trouble = (await machineTrouble()) ?? missingPackages(IMAGE_PACKAGES);
 if (trouble !== undefined) throw new Error(trouble);
 if (!existsSync(join(home, 'e2e.test'))) {
   process.stderr.write('building the suite, once: this takes half an hour\n');

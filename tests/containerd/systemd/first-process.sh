@@ -28,7 +28,7 @@ Requires=dbus.service
 After=dbus.service
 [Service]
 WorkingDirectory=$PROJECT
-Environment=HOME=/root TMPDIR=/run PATH=$PATH
+Environment=HOME=/root TMPDIR=/run PATH=$PATH CI=$CI
 ExecStart=$NODE node_modules/mocha/bin/mocha.js $SUITES
 ExecStopPost=/bin/sh -c 'echo "suites ended with \$EXIT_STATUS"; busybox poweroff -f'
 StandardOutput=tty

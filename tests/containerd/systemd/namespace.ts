@@ -13,7 +13,7 @@ import {
 import { tmpdir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { install } from '../../debian-packages.ts';
+import { missingPackages } from '../../debian-packages.ts';
 import { HANG_MS } from '../../patience.ts';
 
 const FIRST_PROCESS = resolve('tests/containerd/systemd/in-namespace.sh');
@@ -26,7 +26,7 @@ const packages = [
 const LOOK_AGAIN_MS = 50;
 const ENDED = /suites ended with (\S+)/;
 
-/** Why it cannot run here, as a sentence; undefined when it can. Installs what is missing. */
+/** Why it cannot run here, as a sentence; undefined when it can. */
 export async function namespaceTrouble(): Promise<string | undefined> {
   if (process.platform !== 'linux' || process.getuid?.() !== 0) return 'only root on Linux can';
   try {
@@ -36,7 +36,7 @@ export async function namespaceTrouble(): Promise<string | undefined> {
   } catch {
     return `${GROUPS} is no place for control groups`;
   }
-  return install(packages);
+  return missingPackages(packages);
 }
 
 /** Runs files of tests there, in a network of their own. What they change of the machine is forgotten. */

@@ -4,9 +4,10 @@ import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { install } from '../../debian-packages.ts';
+import { missingPackages } from '../../debian-packages.ts';
 import { machineTrouble } from '../machine.ts';
 import { testImages } from '../test-images.ts';
+import { umlCrash } from './uml-crash.ts';
 
 const FIRST_PROCESS = resolve('tests/containerd/systemd/first-process.sh');
 const packages = [
@@ -16,9 +17,9 @@ const packages = [
 ];
 const ENDED = /suites ended with (\S+)/;
 
-/** Why it cannot run here, as a sentence; undefined when it can. Installs what is missing. */
+/** Why it cannot run here, as a sentence; undefined when it can. */
 export const otherKernelTrouble = async (): Promise<string | undefined> =>
-  (await machineTrouble()) ?? install(packages);
+  (await machineTrouble()) ?? missingPackages(packages) ?? umlCrash();
 
 /**
  * Runs files of tests there, one after the other; some ten seconds pass before the first. The machine has one
@@ -38,6 +39,7 @@ export async function runUnderSystemd(
   const task = [
     `PROJECT=${resolve('.')}`,
     `NODE=${process.execPath}`,
+    `CI=${process.env['CI'] ?? ''}`,
     `SUITES="${files.join(' ')}"`,
   ];
   const kernel = spawn('linux.uml', [...root, ...machine, ...voice, ...task], {

@@ -8,7 +8,8 @@ import { execFile } from 'node:child_process';
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, truncateSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
-import { install } from '../../debian-packages.ts';
+import { umlCrash } from '../../containerd/systemd/uml-crash.ts';
+import { missingPackages } from '../../debian-packages.ts';
 import type { DebianPackage } from '../../debian-packages.ts';
 import { HANG_MS } from '../../patience.ts';
 
@@ -26,12 +27,12 @@ const packages = [
   { name: 'busybox-static', holds: '/usr/bin/busybox' },
 ];
 
-/** Why there can be none here, as a sentence; undefined when there can. Installs what is missing. */
+/** Why there can be none here, as a sentence; undefined when there can. */
 export async function kernelTrouble(
   ...others: readonly DebianPackage[]
 ): Promise<string | undefined> {
   if (process.platform !== 'linux' || process.getuid?.() !== 0) return 'only root on Linux can';
-  return install([...packages, ...others]);
+  return missingPackages([...packages, ...others]) ?? umlCrash();
 }
 
 export interface KernelNetwork {

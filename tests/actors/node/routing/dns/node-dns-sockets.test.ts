@@ -9,7 +9,7 @@ import { encode } from 'dns-packet';
 import { isReplyTo } from '../../../../../actors/node/routing/dns/dns-message.ts';
 import { createNameServer } from '../../../../../actors/node/routing/dns/name-server.ts';
 import { createNodeDnsSockets } from '../../../../../actors/node/routing/dns/node-dns-sockets.ts';
-import { install } from '../../../../debian-packages.ts';
+import { missingPackages } from '../../../../debian-packages.ts';
 import { somePorts } from '../../../../some-ports.ts';
 import { view } from './cluster-zone.ts';
 import { skipBecause } from '../../../../skip-because.ts';
@@ -88,7 +88,7 @@ describe('a name server', () => {
   describe('asked by dig', () => {
     before(async function () {
       const packages = [{ name: 'bind9-dnsutils', holds: '/usr/bin/dig' }];
-      skipBecause(this, 'dig', await install(packages));
+      skipBecause(this, 'dig', missingPackages(packages));
     });
 
     const dig = async (...words: readonly string[]): Promise<string> => {

@@ -6,7 +6,7 @@ import type { Server, Socket } from 'node:net';
 import { connect as connectTls, createServer as createTlsServer } from 'node:tls';
 import { GATEWAY_KINDS } from '../../../../../actors/objects/ingress/gateway/gateway-kinds.ts';
 import type { KindAndObject } from '../../../../../actors/objects/objects.ts';
-import { install } from '../../../../debian-packages.ts';
+import { missingPackages } from '../../../../debian-packages.ts';
 import { skipBecause } from '../../../../skip-because.ts';
 import { somePorts } from '../../../../some-ports.ts';
 import { createAuthority } from '../../../api/certificates.ts';
@@ -46,7 +46,7 @@ describe('HAProxy in front of Gateways', function () {
   let authority: TestAuthority;
 
   before(async function () {
-    const why = await install([{ name: 'haproxy', holds: '/usr/sbin/haproxy' }]);
+    const why = missingPackages([{ name: 'haproxy', holds: '/usr/sbin/haproxy' }]);
     skipBecause(this, 'haproxy', why);
     authority = await createAuthority();
     scene = await createIngressScene(await authority.issue('CN=nobody', 'server', ['nobody']));

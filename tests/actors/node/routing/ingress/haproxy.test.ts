@@ -14,7 +14,7 @@ import { connect as connectTls } from 'node:tls';
 import { Pkcs10CertificateRequestGenerator } from '@peculiar/x509';
 import { GATEWAY_KINDS } from '../../../../../actors/objects/ingress/gateway/gateway-kinds.ts';
 import type { KindAndObject } from '../../../../../actors/objects/objects.ts';
-import { install } from '../../../../debian-packages.ts';
+import { missingPackages } from '../../../../debian-packages.ts';
 import { somePorts } from '../../../../some-ports.ts';
 import { skipBecause } from '../../../../skip-because.ts';
 import { createAuthority } from '../../../api/certificates.ts';
@@ -59,7 +59,7 @@ describe('HAProxy in front of Ingresses', function () {
   let authority: TestAuthority;
 
   before(async function () {
-    const why = await install([{ name: 'haproxy', holds: '/usr/sbin/haproxy' }]);
+    const why = missingPackages([{ name: 'haproxy', holds: '/usr/sbin/haproxy' }]);
     skipBecause(this, 'haproxy', why);
     authority = await createAuthority();
     scene = await createIngressScene(await authority.issue('CN=nobody', 'server', ['nobody']));

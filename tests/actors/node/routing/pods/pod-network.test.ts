@@ -1,7 +1,7 @@
 // Pods of several machines talk by address, over each way there is, and hear of a machine that dies.
 
 import assert from 'node:assert/strict';
-import { install } from '../../../../debian-packages.ts';
+import { missingPackages } from '../../../../debian-packages.ts';
 import { machineTrouble } from '../../../../containerd/machine.ts';
 import { skipBecause } from '../../../../skip-because.ts';
 import { startPodMachines, untilSeen } from './pod-machines.ts';
@@ -150,7 +150,7 @@ describe('the network of pods', () => {
   }
 
   it("goes through WireGuard where both ends have it, also while a machine's peer is dead", async function () {
-    skipBecause(this, 'WireGuard', await install(WIREGUARD));
+    skipBecause(this, 'WireGuard', missingPackages(WIREGUARD));
     const two = await start({ count: 2, hasWire: true });
     await Promise.all([0, 1].map((machine) => untilWay(two, machine, 'skein-wire')));
     await assertAllTalk(two, 2);

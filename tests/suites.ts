@@ -1,0 +1,164 @@
+// The test suites: which file belongs to `npm test`, `npm run test:system` and `npm run test:long`.
+
+import { readdirSync } from 'node:fs';
+
+export interface Part {
+  /** The parts of `default` and of `system` run side by side, those of `long` one after the other. */
+  readonly suite: 'default' | 'system' | 'long';
+  readonly name: string;
+  /** How many mocha processes run at once. */
+  readonly jobs: number;
+  /** Paths below tests/ without `.test.ts`, the slowest first. `*` matches any characters, slashes too. */
+  readonly patterns: readonly string[];
+}
+
+/** A file belongs to the first pattern that matches it. The last pattern matches every file. */
+export const PARTS: readonly Part[] = [
+  { suite: 'long', name: 'scenarios', jobs: 1, patterns: ['*.long'] },
+  {
+    suite: 'long',
+    name: 'simulation',
+    jobs: 2,
+    patterns: [
+      'simulation/simulation',
+      'simulation/mesh/mesh',
+      'simulation/zone/zone',
+      'simulation/zones/zones',
+      'simulation/spread',
+      'simulation/single-writers',
+      'actors/zone/admission/thirteen-months',
+      'mesh/membership/simulated-lives',
+      'mesh/membership/simulated-mesh',
+      'mesh/facts/simulated-facts',
+    ],
+  },
+  {
+    suite: 'long',
+    name: 'faults',
+    jobs: 2,
+    patterns: ['e2e/reboot', 'e2e/machine-writers', 'torture/torture', 'mesh/libp2p/hostile-doors'],
+  },
+  {
+    // These build programs, or need programs that Debian 12 lacks.
+    suite: 'long',
+    name: 'toolchains',
+    jobs: 1,
+    patterns: [
+      'e2e/package',
+      'clients/typed-client',
+      'conformance/prometheus/prometheus',
+      'storage-driver/csi-sanity',
+    ],
+  },
+  {
+    // Whole peers as programs, with the process driver.
+    suite: 'default',
+    name: 'peers',
+    jobs: 2,
+    patterns: [
+      'e2e/flight',
+      'e2e/first-flight',
+      'e2e/witness',
+      'e2e/refusals',
+      'e2e/access',
+      'e2e/logs',
+      'e2e/volumes',
+      'e2e/no-controllers',
+      'e2e/unread-peer',
+    ],
+  },
+  { suite: 'system', name: 'acceptance', jobs: 1, patterns: ['acceptance/*'] },
+  {
+    suite: 'system',
+    name: 'features',
+    jobs: 3,
+    patterns: [
+      'clients/*',
+      'e2e/upgrade',
+      'actors/node/containers/cri-container-driver',
+      'actors/node/containers/systemd-groups',
+      'actors/node/copies/drbd-devices',
+      'e2e/*',
+      'actors/node/containers/cri-faults',
+      'actors/node/containers/cri-image-volumes',
+      'actors/node/containers/cri-limits',
+      'actors/node/containers/cri-pods',
+      'actors/node/containers/cri-volumes',
+      'actors/node/containers/csi/driver-volumes',
+      'actors/node/containers/csi/shared-directories',
+      'actors/node/containers/process-confinement',
+      'actors/node/containers/process-pods',
+      'actors/node/containers/volumes/mounted-volumes',
+      'actors/node/containers/volumes/node-volume-disk',
+      'actors/node/copies/copy-programs',
+      'actors/node/images/engines',
+      'actors/node/routing/dns/names-without-peer',
+      'actors/node/routing/dns/node-dns-sockets',
+      'actors/node/routing/ingress/haproxy',
+      'actors/node/routing/ingress/haproxy-gateways',
+      'actors/node/routing/ip-service-range',
+      'actors/node/routing/networks/lan-address-announcer',
+      'actors/node/routing/packets/closed-firewall',
+      'actors/node/routing/packets/nft-packet-program',
+      'actors/node/routing/packets/two-peers',
+      'actors/node/routing/packets/wrong-rules',
+      'actors/node/routing/pods/pod-network',
+      'actors/node/routing/policies/policy-traffic',
+      'actors/node/routing/services/service-traffic',
+      'actors/peer/host-drivers',
+      'cli/completion',
+      'cli/dashboard/logs-page',
+      'cli/dashboard/now',
+      'cli/dashboard/workload-pages',
+      'conformance/etcd/*',
+      'consensus/replica/full-tmpfs',
+      'containerd/*',
+    ],
+  },
+  {
+    suite: 'default',
+    name: 'unit',
+    jobs: 2,
+    patterns: [
+      'simulation/*',
+      'mesh/*',
+      'consensus/*',
+      'actors/node/*',
+      'actors/zone/*',
+      'actors/*',
+      'cli/*',
+      '*',
+    ],
+  },
+];
+
+/** The files that one mocha process runs. */
+export interface Batch {
+  readonly name: string;
+  readonly files: readonly string[];
+}
+
+/** These start whole peers, and each file gets a process of its own. */
+const RUNS_ALONE = /^tests\/(e2e|acceptance)\/|\.long\.test\.ts$/;
+
+const matches = (pattern: string, file: string): boolean =>
+  new RegExp(`^tests/${pattern.replaceAll('.', '\\.').replaceAll('*', '.*')}\\.test\\.ts$`).test(
+    file,
+  );
+
+/** In the order of the part's patterns; files are paths from the project's root. */
+export function batchesOf({ patterns }: Part): readonly Batch[] {
+  const allPatterns = PARTS.flatMap((part) => part.patterns);
+  const owned = readdirSync('tests', { recursive: true, encoding: 'utf8' })
+    .map((name) => `tests/${name}`)
+    .filter((file) => file.endsWith('.test.ts'))
+    .sort()
+    .map((file) => ({ file, owner: allPatterns.find((pattern) => matches(pattern, file)) }));
+  return patterns.flatMap((pattern) => {
+    const files = owned.filter(({ owner }) => owner === pattern).map(({ file }) => file);
+    if (files.some((file) => RUNS_ALONE.test(file))) {
+      return files.map((file) => ({ name: file, files: [file] }));
+    }
+    return files.length === 0 ? [] : [{ name: `tests/${pattern}.test.ts`, files }];
+  });
+}
