@@ -5,7 +5,11 @@
 // SUITE is `default`, `system` or `long`, or a subset of `default`: `unit` (no whole peers) or `quick` (single source files).
 
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { quickTests } from '../dist/tests/quick-tests.js';
 import { batchesOf, PARTS } from '../dist/tests/suites.js';
 import { stop } from './commands.mjs';
@@ -26,14 +30,16 @@ async function runBatch({ name, files }) {
   const startMs = performance.now();
   const compiled = files.map((file) => `dist/${file.replace(/\.ts$/, '.js')}`);
   const reporter = `--reporter=${files.length === 1 ? 'spec' : 'dot'}`;
+  // A file, not a pipe: a process that a test left behind would hold a pipe open.
+  const directory = mkdtempSync(join(tmpdir(), 'skein-mocha-'));
+  const log = openSync(join(directory, 'log'), 'a');
   const child = spawn(process.execPath, [mocha, reporter, '--no-color', ...compiled, ...flags], {
-    stdio: ['ignore', 'pipe', 'pipe'],
+    stdio: ['ignore', log, log],
   });
-  let output = '';
-  for (const stream of [child.stdout, child.stderr]) {
-    stream.setEncoding('utf8').on('data', (text) => (output += text));
-  }
-  const code = await new Promise((done) => child.on('close', done));
+  closeSync(log);
+  const [code] = await once(child, 'exit');
+  const output = readFileSync(join(directory, 'log'), 'utf8');
+  rmSync(directory, { recursive: true });
   const summary = /^ {2}(\d+) passing.*\n(?: {2}(\d+) pending\n)?(?: {2}(\d+) failing\n)?/m.exec(
     output,
   );
