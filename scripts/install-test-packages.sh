@@ -13,7 +13,7 @@ packages=(
   # programs to compare with, and clients
   etcd-server chromium unzip
   # acceptance tests
-  mmdebstrap systemd-container apt-utils pebble nginx-light postgresql-15 curl openssl
+  mmdebstrap apt-utils pebble nginx-light postgresql-15 curl openssl
 )
 
 if [ "$(id -u)" -ne 0 ] || ! command -v apt-get >/dev/null; then

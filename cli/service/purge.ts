@@ -106,9 +106,7 @@ export async function purge(
   // Such as a proxy that still has open connections.
   await systemctl('kill', '--signal=KILL', UNIT).catch(() => undefined);
   await removeVolumes(own, scope);
-  if (record.packages.includes(ENGINE_PACKAGE.name) && scope.socket !== undefined) {
-    await removeEngineImages(scope.socket);
-  }
+  await removeEngineImages(scope, record.packages.includes(ENGINE_PACKAGE.name));
   await removePrivateEngine();
   for (const path of [...ownPaths(dataDirectory), ...RUNTIME_DIRECTORIES])
     await removeDirectory(path);

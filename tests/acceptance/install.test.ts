@@ -25,7 +25,7 @@ cat /etc/containerd/config.toml; systemctl show --property=MainPID containerd
 ip -brief link; ip route show table all | grep -v fe80
 nft list tables; iptables-save | grep -e '^-A' || true
 cut -d' ' -f5 /proc/self/mountinfo
-cat /proc/[0-9]*/comm 2>/dev/null | grep -vxE 'sh|cat|grep|sort' | sort
+cat /proc/[0-9]*/comm 2>/dev/null | grep -vxE 'sh|cat|grep|sort|uniq' | sort | uniq -c
 systemctl list-units --all --no-legend --plain '*skein*'`;
 
 const APPLICATION = `skein apply -f - <<'EOF'
@@ -37,6 +37,9 @@ const APPLICATION = `skein apply -f - <<'EOF'
   containers: [{ name: web, image: nginx,
     volumeMounts: [{ name: data, mountPath: /data }, { name: host, mountPath: /host, subPath: mine }] }] } }
 EOF`;
+
+const stateOf = async (machine: Machine): Promise<ReadonlySet<string>> =>
+  new Set((await machine.run(MACHINE_STATE)).split('\n'));
 
 async function untilPrinted(machine: Machine, script: string, pattern: RegExp): Promise<string> {
   const printed = async (): Promise<string> => (await machine.tryRun(script)).output;
@@ -54,12 +57,12 @@ describe('the installation of Skein', function () {
   this.bail(true);
   let bare: Machine;
   let docker: Machine;
-  let stateBefore: string;
+  let stateBefore: ReadonlySet<string>;
   before(async () => {
     [bare, docker] = [site().machine('bare'), site().machine('docker')];
     await Promise.all([bare.run(UNPACK), docker.run(`${UNPACK}\n${LIKE_DOCKER}`)]);
     await docker.run('mkdir /srv/mine; echo precious > /srv/mine/file');
-    stateBefore = await docker.run(MACHINE_STATE);
+    stateBefore = await stateOf(docker);
   });
 
   const join = async (address = '192.0.2.11'): Promise<string> =>
@@ -97,7 +100,9 @@ describe('the installation of Skein', function () {
 
   it('applies changed flags, and keeps the previous installation running when a change fails', async () => {
     const container = await containerOfWeb();
-    assert.match(await bare.run(`${INSTALL} --label disk=ssd`), /skein up .*--label=disk=ssd/);
+    const changed = await bare.run(`${INSTALL} --label disk=ssd`);
+    // The probe's pod must not get the address of the pod that outlived the restart.
+    assert.match(changed, /skein up .*--label=disk=ssd[\s\S]*probe of bare: passed/);
     await assertRefused(bare, `${INSTALL} --zone other`, /zone default, not other.*\n.*runs again/);
     await assertRefused(bare, `${INSTALL} --name other`, /cannot be renamed/);
     await assertRefused(bare, `${INSTALL} 192.0.2.12 --token-file none`, /Cannot read the token/);
@@ -108,7 +113,7 @@ describe('the installation of Skein', function () {
   it("runs a containerd of its own beside Docker's", async () => {
     const output = await docker.run(INSTALL);
     assert.match(output, /Container engine: .* at \/run\/skein-containerd\/containerd\.sock/);
-    assert.doesNotMatch(output, /Pods do not work/);
+    assert.match(output, /probe of docker: passed/);
   });
 
   it('joins another cluster if its own was founded by mistake, but not if that is in use', async () => {
@@ -120,7 +125,7 @@ describe('the installation of Skein', function () {
     );
     await assertRefused(docker, await join('192.0.2.11:9'), /previous installation runs again/);
     assert.match(await docker.run('skein get nodes'), /^docker /m);
-    assert.doesNotMatch(await docker.run(await join()), /Pods do not work/);
+    assert.match(await docker.run(await join()), /probe of docker: passed/);
     await untilPrinted(bare, 'skein get nodes', /^docker +Ready/m);
   });
 
@@ -130,10 +135,12 @@ describe('the installation of Skein', function () {
       bare.runInNetwork('curl -s -m 5 -H Host:shop.test 192.0.2.12 || true');
     for (const command of ['skein leave --peer docker', 'skein peers remove docker']) {
       await eventually(fromOutside, (page) => page.includes('Welcome to nginx'));
+      // The next run of the peer has to find the proxy of this one.
+      await docker.run(INSTALL);
       await bare.run(command);
       await untilStopped();
       await assertRefused(docker, INSTALL, /skein install ADDRESS --token TOKEN/);
-      await docker.run(await join());
+      assert.match(await docker.run(await join()), /probe of docker: passed/);
     }
     await eventually(fromOutside, (page) => page.includes('Welcome to nginx'));
   });
@@ -146,7 +153,10 @@ describe('the installation of Skein', function () {
       `echo ${word} | script -qec 'skein uninstall --purge' /dev/null`;
     await assertRefused(docker, answer('no'), /Nothing was changed/);
     assert.match(await docker.run(answer('yes')), /Type yes[\s\S]*Skein is removed/);
-    assert.equal(await docker.run(MACHINE_STATE), stateBefore);
+    const after = await stateOf(docker);
+    const added = [...after].filter((line) => !stateBefore.has(line));
+    const removed = [...stateBefore].filter((line) => !after.has(line));
+    assert.deepEqual({ added, removed }, { added: [], removed: [] });
     assert.equal(await docker.run('cat /srv/mine/file'), 'precious\n');
   });
 

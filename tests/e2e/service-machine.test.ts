@@ -80,12 +80,11 @@ describe('a machine with the service', function () {
     }
   });
 
-  it('takes the same flags again as an upgrade, and refuses others', async () => {
-    const said = await done('install');
-    assert.match(said, /already/);
+  it('keeps its flags when it is installed again, and refuses another name', async () => {
+    assert.match(await done('install'), /already.*skein up .*--name=one/);
     const refused = await skein('install', '--name=two');
     assert.equal(refused.code, 1);
-    assert.match(refused.said, /already, as `skein up .*--name=one.*`skein uninstall`/);
+    assert.match(refused.said, /cannot be renamed/);
   });
 
   it('is no service any more once that is taken away, and its data stays', async () => {

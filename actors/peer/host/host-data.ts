@@ -34,15 +34,15 @@ export const placesIn = (directory: string) => ({
   kubeconfig: join(directory, 'kubeconfig'),
 });
 
-/** Lock files, rotated audit logs, and logs that were set aside. */
-const NUMBERED = /^(lock\.\d+\.[\w-]+|audit(-[\dTZ.-]+)?\.log|log\.set-aside-.+)$/;
-/** The ending of a file that is being written, or of the membership of a peer that has left. */
-const ENDING = /\.([0-9a-f]{8}|new|left)$/;
+/** Lock files, rotated audit logs, logs that were set aside, and the key of the kubeconfig. */
+const OTHER_ENTRIES = /^(lock\.\d+\.[\w-]+|audit(-[\dTZ.-]+)?\.log|log\.set-aside-.+|kubeconfig\.(client\.json.*|[0-9a-f]{8}))$/;
 
 /** Those of the names in a data directory that a peer has made. The directory may also hold files of its user. */
 export function dataEntries(names: readonly string[]): readonly string[] {
   const own = Object.values(placesIn('')).map((path) => basename(path));
-  return names.filter((name) => own.includes(name.replace(ENDING, '')) || NUMBERED.test(name));
+  // Such as membership.json.left, or a file that was being written.
+  const isOwn = (name: string): boolean => own.includes(name.replace(/(?<=\.json)\..+$/, ''));
+  return names.filter((name) => isOwn(name) || OTHER_ENTRIES.test(name));
 }
 
 /** Allows only one process per data directory. The log has a lock too, but it is taken later. */

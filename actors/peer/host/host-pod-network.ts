@@ -9,13 +9,14 @@ import { createShellNetworkLinks } from '../../node/routing/pods/shell-network-l
 import { openUdpFrameSocket } from '../../node/routing/pods/udp-frame-socket.ts';
 import { openUdpWayProbes } from '../../node/routing/pods/udp-way-probes.ts';
 import type { MachinePodNetwork } from '../../node/routing/pods/open-pod-network.ts';
+import { RUNTIME_ROOT, runtimePath } from './runtime-directory.ts';
 
 /** `socket` is that of its container engine. */
 export function hostPodNetwork(socket: string, identity: Identity): MachinePodNetwork {
   const engine = createEngineNetwork(socket);
   const links = createShellNetworkLinks(['sh']);
   // Gone when the machine restarts, as the pods are that had the addresses.
-  const directory = `/run/skein/${identity.peer}`;
+  const addresses = runtimePath(identity.peer, 'addresses');
   return {
     links,
     openFrames: openUdpFrameSocket,
@@ -23,10 +24,10 @@ export function hostPodNetwork(socket: string, identity: Identity): MachinePodNe
     isEngineFree: engine.isFree,
     hasEngineNetwork: engine.isReady,
     configureEngine: (ranges) =>
-      engine.configure(engineConfiguration(ranges, `${directory}/addresses`)),
+      engine.configure(engineConfiguration(ranges, addresses)),
     wireKeys: wireKeysOf(identity),
     remove: async () => {
-      await links.run([...REMOVE_ALL, `rm -rf ${directory}`]);
+      await links.run([...REMOVE_ALL, `rm -rf ${RUNTIME_ROOT}/${identity.peer}`]);
       await engine.remove();
     },
   };

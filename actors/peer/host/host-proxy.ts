@@ -6,6 +6,7 @@ import { createHaproxy } from '../../node/routing/ingress/haproxy/haproxy-http-p
 import type { HttpProxy } from '../../node/routing/ingress/http-proxy.ts';
 import { createApiAuthority, validity } from '../../zone/admission/x509-authority.ts';
 import type { placesIn } from './host-data.ts';
+import { runtimePath } from './runtime-directory.ts';
 
 /** Links of containers and tunnels, which nobody outside reaches. */
 const INNER_LINKS =
@@ -36,7 +37,7 @@ export function createHostProxy(options: HostProxyOptions): HttpProxy {
   return createHaproxy({
     // Keys are among the files, and this place is in memory.
     directory:
-      isRoot && process.platform === 'linux' ? `/run/skein/${peer}/ingress` : places.ingress,
+      isRoot && process.platform === 'linux' ? runtimePath(peer, 'ingress') : places.ingress,
     addresses: () =>
       isOpen ? outerAddresses(nodeAddress).filter((one) => !isLent(one)) : [nodeAddress],
     ports: isOpen ? {} : OWN_PORTS,

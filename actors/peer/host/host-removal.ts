@@ -26,9 +26,8 @@ import { makerOf } from './host-drivers.ts';
 import { podWorkDirectory } from './host-machine.ts';
 import { createHostProxy } from './host-proxy.ts';
 import { openVolumeDirectory } from './host-volumes.ts';
+import { RUNTIME_ROOT } from './runtime-directory.ts';
 
-/** Has a directory for each peer that root has run since the machine started. */
-const RUNTIME_DIRECTORY = '/run/skein';
 const ADDRESS = '127.0.0.1';
 
 export interface RemovalScope {
@@ -62,7 +61,7 @@ async function runningEngines({
 
 /** The ids of all peers that have left something here, also of those whose data directory is gone. */
 export async function peersOnMachine(scope: RemovalScope): Promise<readonly string[]> {
-  const names = existsSync(RUNTIME_DIRECTORY) ? readdirSync(RUNTIME_DIRECTORY) : [];
+  const names = existsSync(RUNTIME_ROOT) ? readdirSync(RUNTIME_ROOT) : [];
   const owners = [...(await runningEngines(scope)).values()].flat();
   // Peer ids are base58 multihashes; replicated volumes are mounted beside them.
   return [...new Set([...names.filter((name) => name.startsWith('12D3')), ...owners])];
@@ -94,7 +93,7 @@ export async function removePeerWork(peers: readonly string[], scope: RemovalSco
     valueOf(
       await createHostProxy({ ...proxy, clock: createSystemClock(), isLent: () => false }).end(),
     );
-    await removeDirectory(join(RUNTIME_DIRECTORY, peer));
+    await removeDirectory(join(RUNTIME_ROOT, peer));
     await removeDirectory(podWorkDirectory(peer, places.pods));
   }
   removeGroup(PODS_CGROUP);
@@ -126,8 +125,11 @@ export async function removeVolumes(peers: readonly string[], scope: RemovalScop
   }
 }
 
-export async function removeEngineImages(socket: string): Promise<void> {
-  if (existsSync(socket)) valueOf(await removeImages(socket));
+/** Without `isAll`, only the image that Skein has built. */
+export async function removeEngineImages(scope: RemovalScope, isAll: boolean): Promise<void> {
+  for (const socket of (await runningEngines(scope)).keys()) {
+    valueOf(await removeImages(socket, isAll && socket === scope.socket));
+  }
 }
 
 /** Unmounts first, so that no file of an NFS server or a host path is deleted through a mount. */

@@ -7,6 +7,7 @@ import { createNodeVolumeDisk } from '../../node/containers/volumes/disk/node-vo
 import { createNodeVolumeMounts } from '../../node/containers/volumes/disk/node-volume-mounts.ts';
 import type { VolumeMounts } from '../../node/containers/volumes/volume-mounts.ts';
 import type { VolumeDisk } from '../../node/containers/volumes/volume-disk.ts';
+import { RUNTIME_ENTRIES } from './runtime-directory.ts';
 
 /** `volumes` is the path of the volumes in the peer's data directory. */
 export function createHostVolumeDisk(
@@ -18,6 +19,7 @@ export function createHostVolumeDisk(
   return createNodeVolumeDisk({
     directory: volumeDirectory(driver, peerId, volumes),
     memory: memoryDirectory(peerId),
+    reserved: Object.values(RUNTIME_ENTRIES),
     isMounted: driver.capabilities.mounts === 'mounted',
     log: log.child({ part: 'volumes' }),
   });

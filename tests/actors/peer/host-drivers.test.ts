@@ -78,6 +78,37 @@ describe('a peer that took an engine with a warning for none, as an earlier rele
   });
 });
 
+describe('a peer that finds no container engine', () => {
+  let engine: FakeEngine;
+  beforeEach(async () => {
+    engine = await startFakeEngine({});
+  });
+  afterEach(() => engine.close());
+
+  const start = (isService: boolean, sockets: readonly string[]): Promise<HostDrivers> => {
+    const at = (name: string): string => join(engine.directory, name);
+    const places = { pods: at('pods'), engine: at('engine'), drivers: at('drivers.json') };
+    const log = createRingLogger(createSystemClock());
+    return hostDrivers({ isService, log }, { peer: 'p', places, address: '127.0.0.1', sockets });
+  };
+
+  it('runs no pod as a process if it is a service, and takes an engine at a later start', async () => {
+    const first = await start(true, []);
+    assert.match(first.engineProblem!, /neither containerd nor CRI-O/);
+    const refused = await first.create(undefined).runPod(podConfig());
+    assert.match(refused.ok ? '' : refused.error.message, /no container engine.*skein install/);
+    const second = await start(true, [engine.socket]);
+    assert.deepEqual([second.names, second.engineProblem], [['cri'], undefined]);
+  });
+
+  it('keeps the process driver that it fell back to before, and says why images cannot run', async () => {
+    await start(false, []);
+    const upgraded = await start(true, [engine.socket]);
+    assert.deepEqual(upgraded.names, ['process']);
+    assert.match(upgraded.engineProblem!, /answers now, but the peer keeps the driver/);
+  });
+});
+
 describe('a peer on a machine with a container engine', () => {
   let machine: Machine;
   before(function () {

@@ -2,6 +2,7 @@
 
 import { ok } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
+import { BUILT_IN_IMAGE } from '../../../objects/images/built-in-image.ts';
 import { createCriClient } from './cri-client.ts';
 import type { CriClient } from './cri-client.ts';
 import { LABEL } from './sandbox-config.ts';
@@ -23,15 +24,19 @@ export const podOwners = (socket: string): Promise<Result<readonly string[]>> =>
     return ok([...new Set(pods.value.items.flatMap(({ labels }) => labels[LABEL.owner] ?? []))]);
   });
 
-/** Removes the images of pods, unless another program still has pods in the engine. Docker's images are not among them. */
-export const removeImages = (socket: string): Promise<Result<void>> =>
+/**
+ * Removes the built-in image, with every name that it has. With `isAll`, also the other images of pods, unless another
+ * program still has pods in the engine. Docker's images are not among them.
+ */
+export const removeImages = (socket: string, isAll: boolean): Promise<Result<void>> =>
   withClient(socket, async ({ call }) => {
     const pods = await call('ListPodSandbox', {});
     if (!pods.ok) return pods;
-    if (pods.value.items.length > 0) return ok(undefined);
     const images = await call('ListImages', {});
     if (!images.ok) return images;
-    for (const { id } of images.value.images) {
+    const isUnwanted = isAll && pods.value.items.length === 0;
+    for (const { id, repoTags } of images.value.images) {
+      if (!isUnwanted && !repoTags.includes(BUILT_IN_IMAGE)) continue;
       const removed = await call('RemoveImage', { image: { image: id } });
       if (!removed.ok) return removed;
     }

@@ -86,6 +86,13 @@ describe('a diagnosis of machines', () => {
     match(findings({ ...good, engines: ['process'] })[0]!, /^note: p1 runs pods as processes/);
   });
 
+  it('does not call a service healthy that runs processes for want of an engine', () => {
+    const without = (isService: boolean): readonly string[] =>
+      findings({ engines: ['process'], sockets: [], noEngine: { why: 'none runs', isService } });
+    const sentence = 'p1 cannot run images, because it has no container engine: none runs';
+    deepEqual([...without(true), ...without(false)], [`fault: ${sentence}`, `note: ${sentence}`]);
+  });
+
   it('names all that keeps pods from a network', () => {
     const networks = { directory: '/etc/cni/net.d', configurations: 0 };
     const lone = { ...good, networks, forwards: false, podNetwork: 'this node has no range' };

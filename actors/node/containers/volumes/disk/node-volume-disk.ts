@@ -31,6 +31,8 @@ export interface NodeVolumeDiskOptions {
   readonly directory: string;
   /** An existing directory in memory; if undefined, one is mounted below `directory`. */
   readonly memory?: string | undefined;
+  /** Names in `memory` that belong to other parts of the peer, and are no pods. */
+  readonly reserved?: readonly string[];
   /** Whether the engine mounts volumes: then each subPath has a mount of its own. */
   readonly isMounted: boolean;
   /** How long a disk or server of a volume may say nothing. Default: 30 s. */
@@ -139,7 +141,7 @@ export function createNodeVolumeDisk(options: NodeVolumeDiskOptions): VolumeDisk
     pods: () =>
       attempt(async () => {
         const found = await Promise.all([pods, memory].map((top) => readdir(top).catch(() => [])));
-        return [...new Set(found.flat())];
+        return [...new Set(found.flat())].filter((name) => options.reserved?.includes(name) !== true);
       }),
     remove: (podUid) =>
       attempt(async () => {
