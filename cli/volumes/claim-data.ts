@@ -103,7 +103,9 @@ async function fetchTo(
   const draft = `${file}.part`;
   const body = bodyOf(request);
   try {
-    const files = await client.stream({ method: 'POST', path: pathFor(namespace), body }, signal);
+    // A frozen copy is complete before the answer begins.
+    const asked = { method: 'POST', path: pathFor(namespace), body, timeoutMs: 600_000 };
+    const files = await client.stream(asked, signal);
     if (request.freeze && files.headers['content-type']?.includes('frozen') !== true) {
       files.destroy();
       throw refused('the peer of its node cannot freeze pods: upgrade it, or leave out --freeze');
@@ -112,11 +114,6 @@ async function fetchTo(
     await pipeline(sealed, createWriteStream(draft, { mode: 0o600, flush: true }), { signal });
     await checkVolume(draft, passphrase);
     await rename(draft, file);
-  } catch (error) {
-    if (!request.freeze || (error as NodeJS.ErrnoException).code !== 'ECONNRESET') throw error;
-    throw refused(
-      'the peer broke off, as it does when a volume is not read within the 15 s of a freeze: back up a dump without --freeze, or use storage with snapshots',
-    );
   } finally {
     await rm(draft, { force: true });
   }

@@ -7,6 +7,7 @@ import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 import type { Clock, Logger, Result } from '../../../runtime/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { isPodTerminal } from '../../kinds/pod/pod-status.ts';
+import { spool } from '../../node/containers/volumes/disk/spool.ts';
 import { packVolume } from '../../node/containers/volumes/disk/volume-archive.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import { claimNameOf, claimNamesOf } from '../../objects/volume-claims.ts';
@@ -47,16 +48,30 @@ export async function readVolume(
   }
   const writers = freeze ? await writingContainers(source, pod, volume) : ok([]);
   if (!writers.ok) return writers;
-  const files = async function* (): AsyncGenerator<Uint8Array> {
-    const ids = writers.value;
-    const frozen = ids.length === 0 ? undefined : await driver.freeze!(ids, FREEZE_TIMEOUT_MS);
+  if (writers.value.length === 0) {
+    return ok(attendedStream(packVolume(path), clock, UNREAD_TIMEOUT_MS));
+  }
+  const frozenFiles = async function* (): AsyncGenerator<Uint8Array> {
+    const frozen = await driver.freeze!(writers.value, FREEZE_TIMEOUT_MS);
     try {
       yield* packVolume(path);
     } finally {
-      await frozen?.thaw();
+      await frozen.thaw();
     }
   };
-  return ok(attendedStream(files(), clock, UNREAD_TIMEOUT_MS));
+  // The pods wait only for the local disk, not for compression and the network.
+  return spool(frozenFiles).then(
+    (files) => {
+      const stream = attendedStream(files, clock, UNREAD_TIMEOUT_MS);
+      return ok(stream.once('close', () => files.destroy()));
+    },
+    ({ message }: Error) => cannotFreeze(message),
+  );
+}
+
+function cannotFreeze(why: string): Result<never> {
+  const remedy = 'have the program write a dump into the volume, and leave out --freeze';
+  return failed(new SkeinError('invalid', `no frozen copy can be made: ${why}; ${remedy}`));
 }
 
 /** The running containers of all pods that may write to the claim. */
@@ -65,8 +80,6 @@ async function writingContainers(
   pod: Stored<'Pod'>,
   volume: string,
 ): Promise<Result<readonly string[]>> {
-  const refuse = (why: string): Result<never> =>
-    failed(new SkeinError('invalid', `its pods cannot be frozen: ${why}; leave out --freeze`));
   const claim = claimNameOf(
     pod,
     pod.spec!.volumes!.find(({ name }) => name === volume)!,
@@ -80,13 +93,15 @@ async function writingContainers(
   const ids: string[] = [];
   for (const { metadata, spec, status } of writers) {
     if (spec?.nodeName !== pod.spec?.nodeName && status?.phase === 'Running') {
-      return refuse(`pod ${metadata?.name} uses the claim on another node`);
+      return cannotFreeze(`pod ${metadata?.name} uses the claim on another node`);
     }
     const containers = await driver.containers(metadata?.uid ?? '');
     if (!containers.ok) return containers;
     ids.push(...containers.value.filter(({ state }) => state === 'running').map(({ id }) => id));
   }
-  return ids.length > 0 && driver.freeze === undefined ? refuse('they are processes') : ok(ids);
+  return ids.length > 0 && driver.freeze === undefined
+    ? cannotFreeze('its pods are processes')
+    : ok(ids);
 }
 
 /** Only for peers that hold the cluster's keys: one of them makes the scheduled backups. */

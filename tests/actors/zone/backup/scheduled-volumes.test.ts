@@ -61,6 +61,10 @@ describe('the volumes of a scheduled backup', () => {
     const server = await startBucketServer('secret');
     const keys = { AWS_ACCESS_KEY_ID: 'me', AWS_SECRET_ACCESS_KEY: 'secret' };
     const access = { ...keys, AWS_ENDPOINT_URL: server.endpoint };
-    await check(openBackupPlace('s3://cellar/skein', access, signal)).finally(server.close);
+    try {
+      await check(openBackupPlace('s3://cellar/skein', access, signal));
+    } finally {
+      await server.close();
+    }
   });
 });
