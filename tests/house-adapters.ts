@@ -122,5 +122,6 @@ export const adapters: readonly string[] = [
   'actors/peer/host/host-metrics.ts',
   'actors/peer/host/host-probe.ts',
   'actors/peer/host/host-proxy.ts',
+  'actors/peer/host/host-restoration.ts',
   'actors/peer/host/host-volumes.ts',
 ];
