@@ -123,5 +123,7 @@ export const adapters: readonly string[] = [
   'actors/peer/host/host-probe.ts',
   'actors/peer/host/host-proxy.ts',
   'actors/peer/host/host-restoration.ts',
+  'actors/peer/host/host-removal.ts',
   'actors/peer/host/host-volumes.ts',
+  'actors/peer/host/stored-peer.ts',
 ];

@@ -12,13 +12,19 @@ import type { PeerPorts } from './peer-ports.ts';
 const QUORUM_AGE_MS = 10_000;
 
 export function openTies(
-  { mesh: { guests }, clock, random, log }: Pick<PeerPorts, 'mesh' | 'clock' | 'random' | 'log'>,
+  {
+    mesh: { guests, federation },
+    clock,
+    random,
+    log,
+  }: Pick<PeerPorts, 'mesh' | 'clock' | 'random' | 'log'>,
   mesh: Mesh,
   store: Store,
 ): Ties & { readonly stop: () => void } {
   if (guests === undefined) return untied;
   const { view } = store;
   return createTies({
+    ...federation,
     guests,
     mesh,
     clock,
@@ -41,6 +47,8 @@ export function openTies(
       const stops = [charterKey, ownZoneKey].map((key) =>
         watchAlways(store, key, `${key}\0`, { events: changed, skipped: changed }),
       );
+      // Only voters dial, and a peer that has just started does not know yet that it is one.
+      stops.push(store.onStatus(changed));
       return () => stops.forEach((stop) => stop());
     },
     own: () => (ownZone(view) === undefined ? undefined : ownState(store, '')),

@@ -10,12 +10,17 @@ import { abortWithin, asSkeinError, failed, ok, SkeinError } from '../../runtime
 import type { Clock, Logger, Result } from '../../runtime/index.ts';
 import { verifyEd25519 } from '../belonging/ed25519-signer.ts';
 import { judgeGuest } from '../ties/guest-judgement.ts';
-import type { GuestHandlers, GuestLink, GuestTransport } from '../ties/guest-transport.ts';
+import type {
+  GuestHandlers,
+  GuestLink,
+  GuestTransport,
+  ObservedAddress,
+} from '../ties/guest-transport.ts';
 import type { AdmissionGate } from './admission-gate.ts';
 import { firstOpen, within } from './dial-race.ts';
 import { createFramedStream } from './framed-stream.ts';
 import { openHeaded, readHeaded } from './headed-stream.ts';
-import { parseHostPort, toMultiaddr } from './host-ports.ts';
+import { fromMultiaddr, parseHostPort, toMultiaddr } from './host-ports.ts';
 import { admitMuxerOf } from './muxer-guard.ts';
 import { STREAMS_LIMIT } from './node.ts';
 import type { MemberNode } from './node.ts';
@@ -33,7 +38,8 @@ const DIAL_DEADLINE_MS = 5_000;
 const RELAY_PROTOCOLS: RelayProtocols = ['/skein/tie-relay/1', '/skein/tie-relayed/1'];
 
 const hello = z.union([
-  z.object({ pass: z.instanceof(Uint8Array) }),
+  // `zone` is the zone that the dialler wants. Release 0.2.0 neither sends nor reads it.
+  z.object({ pass: z.instanceof(Uint8Array), zone: z.string().max(63).optional() }),
   z.object({ refused: z.string().max(1024) }),
 ]);
 const request = z.object({ service: z.string().max(64), header: z.unknown() });
@@ -48,6 +54,12 @@ export interface GuestsOptions {
 export interface Guests extends GuestTransport {
   /** Lets the node take guests in. Call it before the node starts. */
   readonly attend: (node: MemberNode, gate: AdmissionGate) => Promise<void>;
+}
+
+function sourceOf({ remoteAddr }: Connection): ObservedAddress | undefined {
+  const source = relayOf(remoteAddr) === undefined ? fromMultiaddr(remoteAddr) : undefined;
+  // A socket that listens on `::` shows IPv4 clients as mapped addresses.
+  return source && { host: source.host.replace(/^::ffff:(?=\d+\.)/, '') };
 }
 
 export function createGuests({ pass, clock, log }: GuestsOptions): Guests {
@@ -78,13 +90,19 @@ export function createGuests({ pass, clock, log }: GuestsOptions): Guests {
     return judged.value.name;
   };
 
-  const begin = (connection: Connection, zone: string, stream: Stream): GuestLink => {
+  const begin = (
+    connection: Connection,
+    zone: string,
+    stream: Stream,
+    remote: ObservedAddress | undefined,
+  ): GuestLink => {
     house?.gate.receive(connection);
     admitMuxerOf(stream);
     const link: GuestLink = {
       peer: connection.remotePeer.toString(),
       zone,
       isRelayed: relayOf(connection.remoteAddr) !== undefined,
+      remote,
       open: (service, header) =>
         openHeaded(connection, SERVICE_PROTOCOL, { service, header }, () => undefined),
       close: () => connection.abort(new SkeinError('stopped', 'the tie is closed')),
@@ -94,18 +112,22 @@ export function createGuests({ pass, clock, log }: GuestsOptions): Guests {
     return link;
   };
 
-  const greet = async (connection: Connection, zone: string): Promise<GuestLink> => {
+  const greet = async (
+    connection: Connection,
+    zone: string | undefined,
+    remote?: ObservedAddress,
+  ): Promise<GuestLink> => {
     const signal = abortWithin(stopping.signal, DIAL_DEADLINE_MS);
     try {
       const stream = await connection.newStream(HELLO_PROTOCOL, { signal });
       const framed = createFramedStream(stream);
       signal.addEventListener('abort', () => framed.abort(new Error('handshake took too long')));
-      framed.write({ pass: ownPass() });
+      framed.write({ pass: ownPass(), ...(zone !== undefined && { zone }) });
       const said = await framed.read(hello);
       framed.end();
       if ('refused' in said) throw new SkeinError('unauthorized', said.refused);
       const found = judge(said.pass, connection);
-      if (found === zone) return begin(connection, zone, stream);
+      if (found === (zone ?? found)) return begin(connection, found, stream, remote);
       throw new SkeinError('unauthorized', `a peer of ${found} answers, not of ${zone}`);
     } catch (error) {
       connection.abort(asSkeinError(error));
@@ -119,9 +141,13 @@ export function createGuests({ pass, clock, log }: GuestsOptions): Guests {
       const said = await framed.read(hello);
       if ('refused' in said) throw new SkeinError('corrupt', 'a refusal is no greeting');
       const zone = judge(said.pass, connection);
+      // An address may be outdated or shared. Accepting would replace the working link to that peer with a doomed one.
+      if (handlers?.zones().some(({ name }) => name === said.zone) === true) {
+        throw new SkeinError('unauthorized', `this peer is not in zone ${said.zone}`);
+      }
       framed.write({ pass: ownPass() });
       framed.end();
-      begin(connection, zone, stream);
+      begin(connection, zone, stream, sourceOf(connection));
     } catch (error) {
       const { message } = asSkeinError(error);
       log.debug('a guest was refused', { peer: connection.remotePeer.toString(), why: message });
@@ -191,18 +217,19 @@ export function createGuests({ pass, clock, log }: GuestsOptions): Guests {
         clock,
         signal: stopping.signal,
         attempt: async (address, signal) => {
-          const where = await toMultiaddr(parseHostPort(address));
+          const remote = parseHostPort(address);
+          const where = await toMultiaddr(remote);
           const connection = await within(clock, signal, DIAL_DEADLINE_MS, (own) =>
             node.services.wire.dial(where, own, () => undefined),
           );
-          return await greet(connection, zone);
+          return await greet(connection, zone, remote);
         },
         failed: (address, error) => why.push(`${address}: ${asSkeinError(error).message}`),
         late: (link) => link.close(),
       });
       if (won !== undefined) return ok(won.opened);
-      const sentence = `no peer of zone ${zone} answers: ${why.join('; ')}`;
-      return failed(new SkeinError('unavailable', sentence, { zone }));
+      const sentence = `no peer of ${zone === undefined ? 'another zone' : `zone ${zone}`} answers: ${why.join('; ')}`;
+      return failed(new SkeinError('unavailable', sentence, zone === undefined ? {} : { zone }));
     },
     dialThrough: async ({ peer, zone: via }, zone) => {
       const direct = [...links.values()].find(({ link }) => link.peer === peer)?.connection;

@@ -24,6 +24,8 @@ const schema = z.object({
   introductions: z.array(z.object({ peer: z.string(), addresses: z.array(z.string()) })),
   /** Set when somebody ended the membership: the message that said so. Only a new token brings this peer back. */
   ended: z.string().optional(),
+  /** At the founder of a zone, from its request to federate until the first link to another zone is up. */
+  isFederating: z.literal(true).optional(),
   /** At the founder of a zone that was restored: which backup it was. */
   restored: z.string().optional(),
   /** At a founder: the authority in base64, until it is stored in the zone's log. */
@@ -104,13 +106,14 @@ export function keepCredentials(path: string, credentials: Credentials): KeptCre
 /** Ends the membership on disk, so that the directory's identity and log are never used for a new peer. */
 export const endCredentials = (path: string): Promise<void> => rename(path, leftPath(path));
 
+export const hasLeft = (path: string): Promise<boolean> =>
+  access(leftPath(path)).then(
+    () => true,
+    () => false,
+  );
+
 async function noneUnlessLeft(path: string): Promise<undefined> {
-  try {
-    await access(leftPath(path));
-  } catch {
-    // The usual case: this directory was never used.
-    return undefined;
-  }
+  if (!(await hasLeft(path))) return undefined;
   throw new SkeinError(
     'conflict',
     `the peer of the data directory ${dirname(path)} has left its cluster; choose another with --data DIR, or remove this one`,
