@@ -5,7 +5,12 @@ import { nodeDisk, readValues } from '../../../consensus/index.ts';
 import type { KubernetesObject, ObjectKey } from '../../kinds/kinds.ts';
 import { parseObject } from '../../objects/store/object-codec.ts';
 import { parseStoreKey } from '../../objects/store/object-keys.ts';
-import { openBackup, readLabel, writeBackup } from '../../zone/backup/backup-file.ts';
+import {
+  inLargeChunks,
+  openBackup,
+  readLabel,
+  writeBackup,
+} from '../../zone/backup/backup-file.ts';
 import type { BackupLabel, OpenBackup } from '../../zone/backup/backup-file.ts';
 import type { BackupLock } from '../../zone/backup/backup-lock.ts';
 import { openedText } from '../../objects/store/sealing/sealing-store.ts';
@@ -46,7 +51,7 @@ export const sealVolume = (
   { label, lock }: { readonly label: BackupLabel; readonly lock: BackupLock },
   manifest: VolumeManifest,
   files: AsyncIterable<Uint8Array>,
-): AsyncGenerator<Uint8Array> => writeBackup(label, lock, manifest, files);
+): AsyncGenerator<Uint8Array> => writeBackup(label, lock, manifest, inLargeChunks(files));
 
 /** Errors: those of `checkBackup`. */
 export const openVolume = (path: string, passphrase: string): Promise<OpenBackup<VolumeManifest>> =>

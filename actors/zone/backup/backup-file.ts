@@ -199,3 +199,20 @@ export const volumeFolder = (backup: string): string => `${backup}.volumes`;
 
 export const volumeFile = (backup: string, namespace: string, claim: string): string =>
   `${volumeFolder(backup)}/${namespace}.${claim}`;
+
+/** `skein restore` sends 2 MiB and up to one chunk more in a request, which must stay within the API's limit. */
+const VOLUME_CHUNK_BYTES = 128 << 10;
+
+/** Joins the small chunks of `tar`, because each costs a round of compression and encryption. */
+export async function* inLargeChunks(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  let chunks: Uint8Array[] = [];
+  let length = 0;
+  for await (const chunk of bytes) {
+    chunks.push(chunk);
+    length += chunk.length;
+    if (length < VOLUME_CHUNK_BYTES) continue;
+    yield Buffer.concat(chunks);
+    [chunks, length] = [[], 0];
+  }
+  if (length > 0) yield Buffer.concat(chunks);
+}

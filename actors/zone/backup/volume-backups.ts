@@ -6,7 +6,7 @@ import type { Stored } from '../../kinds/kinds.ts';
 import { qualifiedName } from '../../kinds/meta/meta.ts';
 import type { ObjectView, ObjectWrite } from '../../objects/objects.ts';
 import { isRestorePending } from '../../objects/storage/pending-restore.ts';
-import { volumeFile, volumeFolder, writeBackup } from './backup-file.ts';
+import { inLargeChunks, volumeFile, volumeFolder, writeBackup } from './backup-file.ts';
 import type { BackupLabel } from './backup-file.ts';
 import type { BackupPlace } from './backup-place.ts';
 import type { BackupSchedule } from './backup-schedule.ts';
@@ -52,7 +52,7 @@ export async function saveVolumes(backup: VolumeBackup): Promise<void> {
       failures.push(`${qualifiedName(claim)}: it waits for skein restore FILE --volumes`);
     } else if (hasFiles) {
       signal.throwIfAborted();
-      const files = readClaim({ claim, freeze, write, signal });
+      const files = inLargeChunks(readClaim({ claim, freeze, write, signal }));
       await place
         .write(file, writeBackup(label, lock, { namespace, claim: claimName }, files))
         .catch((error: unknown) => {
