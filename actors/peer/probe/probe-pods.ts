@@ -9,7 +9,7 @@ import type { ObjectView } from '../../objects/objects.ts';
 import type { ProbeMachine } from './probe-machine.ts';
 import { PROBE_NAMESPACE, probePod } from './probe-pod.ts';
 
-/** Long enough for an engine to give up on an unreachable registry with its sandbox image. */
+/** Long enough for the sandbox image to be pulled or replaced on a busy machine. */
 export const START_TIMEOUT_MS = 45_000;
 /** If the pod has a warning Event after this time, the cause is known. */
 const WARNED_TIMEOUT_MS = 12_000;

@@ -29,6 +29,7 @@ import { createPodGroups } from './pod-groups.ts';
 import { createPodSandboxes } from './pod-sandboxes.ts';
 import { readUsage } from './engine-usage.ts';
 import { podLogDirectory } from './sandbox-config.ts';
+import { provideSandboxImage } from './sandbox-image.ts';
 import { directoryUsage } from '../volumes/disk/directory-usage.ts';
 
 export interface CriDriverOptions {
@@ -75,7 +76,7 @@ export function createCriContainerDriver(options: CriDriverOptions): ContainerDr
   });
   const part = { client, table, fences, owner, logs, letGo, groups, views, machine };
   const importBuiltIn = createBuiltInImporter(containerd, client);
-  const sandboxes = createPodSandboxes(part, importBuiltIn, log);
+  const sandboxes = createPodSandboxes(part, provideSandboxImage(client, importBuiltIn, log));
   const containers = createPodContainers(part);
   const streams = createEngineStreams(client);
   const statuses = (): readonly ContainerStatus[] => table.containers().map(({ status }) => status);

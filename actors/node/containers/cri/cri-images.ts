@@ -12,6 +12,7 @@ import type {
 import type { ImportBuiltInImage } from './built-in-image.ts';
 import type { CriClient } from './cri-client.ts';
 import type { Image } from './messages.generated.ts';
+import { sandboxImageName } from './sandbox-image.ts';
 
 /**
  * A pull has no time limit: large images take long on slow networks, and an aborted pull starts again from the
@@ -37,10 +38,9 @@ export function createCriImages(
    * and only name it in their configuration.
    */
   const sandboxImage = async (): Promise<Result<HeldImage | undefined>> => {
-    const told = await client.call('Status', { verbose: true });
-    if (!told.ok) return told;
-    const [, name] = /"sandboxImage":\s*"([^"]+)"/.exec(told.value.info['config'] ?? '') ?? [];
-    return name === undefined ? ok(undefined) : find(name);
+    const name = await sandboxImageName(client);
+    if (!name.ok) return name;
+    return name.value === undefined ? ok(undefined) : find(name.value);
   };
   const pull = async (
     image: string,

@@ -5,24 +5,22 @@
 
 import { mkdirSync, rmSync } from 'node:fs';
 import { createSingleFlight, failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Logger, Result } from '../../../../runtime/index.ts';
+import type { Result } from '../../../../runtime/index.ts';
 import { letGoAll } from '../../../objects/logs/log-inbox.ts';
 import type { PodSandbox } from '../driver/container-driver.ts';
 import type { PodConfig } from '../driver/pod-config.ts';
-import type { ImportBuiltInImage } from './built-in-image.ts';
 import type { EnginePart } from './engine-part.ts';
 import { killContained } from './fence/pod-processes.ts';
 import { idsOf } from './pod-containers.ts';
 import { handlerName, meetsDemands } from './pod-demands.ts';
 import { podLogDirectory, sandboxConfig } from './sandbox-config.ts';
+import type { WithSandboxImage } from './sandbox-image.ts';
 import type { HeldSandbox } from './sandbox-table.ts';
 import { freeUserIds } from './user-ranges.ts';
 
 /** Network plugins may be slow, and the sandbox image must be pulled once. */
 const RUN_LIMIT_MS = 120_000;
 const STOP_LIMIT_MS = 60_000;
-/** How containerd says that it could not pull its sandbox image. */
-const NO_SANDBOX_IMAGE = /failed to get sandbox image "([^"]+)"/;
 
 export interface PodSandboxes {
   readonly run: (config: PodConfig) => Promise<Result<PodSandbox>>;
@@ -32,8 +30,7 @@ export interface PodSandboxes {
 
 export function createPodSandboxes(
   part: EnginePart,
-  importBuiltIn: ImportBuiltInImage,
-  log: Logger,
+  withSandboxImage: WithSandboxImage,
 ): PodSandboxes {
   const { client, table, fences, owner, logs, letGo, groups, views } = part;
   const running = createSingleFlight<Result<PodSandbox>>();
@@ -48,15 +45,6 @@ export function createPodSandboxes(
     const next = { ...config, userIds: freeUserIds(owner, [...held, ...promised.values()]) };
     promised.set(config.uid, next);
     return next;
-  };
-
-  /** If the engine cannot pull its sandbox image, the built-in image takes that name, so that pods start anyway. */
-  const replacesSandboxImage = async ({ message: why }: SkeinError): Promise<boolean> => {
-    const [, image] = NO_SANDBOX_IMAGE.exec(why) ?? [];
-    if (image === undefined || image.includes('@')) return false;
-    if (!(await importBuiltIn(image)).ok) return false;
-    log.warn('the sandbox image cannot be pulled; using the built-in image', { image, why });
-    return true;
   };
 
   const make = async (asked: PodConfig): Promise<Result<PodSandbox>> => {
@@ -75,10 +63,7 @@ export function createPodSandboxes(
       config: sandboxConfig(config, { owner, logs, attempt, cgroupParent: group.value }),
       runtimeHandler: handlerName(runtimeHandler),
     };
-    const runSandbox = () => client.call('RunPodSandbox', request, RUN_LIMIT_MS);
-    const first = await runSandbox();
-    const made =
-      !first.ok && (await replacesSandboxImage(first.error)) ? await runSandbox() : first;
+    const made = await withSandboxImage(() => client.call('RunPodSandbox', request, RUN_LIMIT_MS));
     if (made.ok) {
       const { podSandboxId } = made.value;
       await groups.weigh(config.cgroupParent, config.cpuShares);

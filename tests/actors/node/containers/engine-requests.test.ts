@@ -271,7 +271,8 @@ describe('a container engine', () => {
     await begin();
     const driver = await open();
     await runContainer(driver);
-    assert.deepEqual(engine.asked('Status'), []);
+    // The first pod asks for the name of the sandbox image.
+    assert.deepEqual(engine.asked('Status'), [{ verbose: true }]);
   });
 
   it('hides what Kubernetes hides, and ends all of a container that runs out of memory', () => {
