@@ -18,7 +18,7 @@ import { familyOf } from './services/service-places.ts';
 
 /** A network of the machine may be in the way, and go later. */
 const RETRY_MS = 30_000;
-const RECONCILE_INTERVAL_MS = 15_000;
+const RECONCILE_INTERVAL_MS = 30_000;
 
 /** The last line shows that the shell has answered. */
 const READ_LOCAL_ROUTES =

@@ -165,7 +165,7 @@ export async function federateOnStart(
     const tied = await tieToOthers({ ...tie, name: kept.current().zone }, parts, identity, clock);
     if (!tied.ok) throw tied.error;
   }
-  await kept.change(({ isFederating: _, ...rest }) => rest);
+  await kept.change((before) => ({ ...before, isFederating: undefined }));
 }
 
 export const federationPorts = ({ options, meshPort }: Prepared): FederationAddressing => ({

@@ -11,7 +11,7 @@ import { findRefused } from './refused-rules.ts';
 /** How often the table is looked for, since other programs may remove all rules of a machine. */
 const LOOK_MS = 5_000;
 /** The content of the tables is compared at most this often, and listing them takes at most this share of the time. */
-const COMPARE_INTERVAL_MS = 15_000;
+const COMPARE_INTERVAL_MS = 30_000;
 const COMPARE_TIME_SHARE = 0.005;
 /** Of what is left out at once, so many are told in the log. */
 const TOLD_LIMIT = 10;

@@ -45,7 +45,7 @@ const LEAST_MS = 20;
 /** How often ways that do not lead over the mesh are tested. */
 const TEST_MS = 30_000;
 /** How often links, routes and sysctls are compared with the kernel's. */
-const RECONCILE_INTERVAL_MS = 15_000;
+const RECONCILE_INTERVAL_MS = 30_000;
 
 export const podNetworkActor: Actor<PodNetworkMessage, PodNetworkState, PodNetworkOptions> = {
   start: (options, ctx) => {
