@@ -1,6 +1,6 @@
 // Prepares a peer's start on a machine: data directory, ports, keys, drivers, membership.
 
-import { loadIdentity } from '../../../mesh/index.ts';
+import { loadIdentity, parseToken } from '../../../mesh/index.ts';
 import type { Identity } from '../../../mesh/index.ts';
 import { createSystemClock, createSystemRandom } from '../../../runtime/index.ts';
 import type { Clock, Random } from '../../../runtime/index.ts';
@@ -19,7 +19,6 @@ import { machineAddress, reachableHost, usablePort } from './host-machine.ts';
 import { findMembership } from './host-membership.ts';
 import { addressText } from './host-options.ts';
 import type { HostOptions } from './host-options.ts';
-import { asFounder } from './zone-tying.ts';
 
 /** Everything that is known before the peer is composed. */
 export interface Prepared {
@@ -47,6 +46,17 @@ export interface Prepared {
   readonly api: string;
   readonly audit: AuditDesk | undefined;
   readonly unlock: () => Promise<void>;
+}
+
+/** Whoever joins with a token for a new zone founds that zone, and ties it afterwards. */
+function asFounder(options: HostOptions): HostOptions {
+  const { join, ...rest } = options;
+  if (join?.token === undefined) return options;
+  const { address, token } = join;
+  const read = parseToken(token);
+  const newZone = read.ok ? read.value.newZone : undefined;
+  if (newZone === undefined) return options;
+  return { ...rest, zone: options.zone ?? newZone, tie: { address, token } };
 }
 
 /** Holds the lock of the data directory until `unlock` is called. Rejects as `hostPeer` does, and then holds no lock. */

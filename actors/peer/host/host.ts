@@ -34,21 +34,9 @@ import { backupSchedules } from '../resources/skein-backup-schedules.ts';
 import { backups } from '../resources/skein-backups.ts';
 import { skeinResources } from '../resources/skein-resources.ts';
 import { createUsageCollection } from '../../node/telemetry/usage-collection.ts';
-import { evacuations } from '../resources/skein-evacuations.ts';
-import { zones, zoneTies } from '../resources/skein-zones.ts';
-import { acceptances } from '../resources/acceptances.ts';
-import { lateEditResource } from '../resources/late-edits.ts';
-import { zoneChanges } from '../resources/zone-changes.ts';
-import { newsOf } from '../open-ties.ts';
 import { version } from '../version.ts';
-import {
-  federateOnStart,
-  federationPorts,
-  otherZones,
-  tieToOthers,
-  zonePass,
-} from './zone-tying.ts';
-import type { TyingWish } from './zone-tying.ts';
+import { federateOnStart, federationPorts, otherZones, zonePass } from './zone-tying.ts';
+import { zoneResources } from './zone-resources.ts';
 import { prepare } from './host-preparation.ts';
 import { warnOfOtherRanges } from './host-ranges.ts';
 import type { Prepared } from './host-preparation.ts';
@@ -354,15 +342,6 @@ function resourcesOf(
     ...zoneResources(prepared, parts),
     ...metricsResources({ view: parts.objects.view, usage }),
   ];
-}
-
-function zoneResources(prepared: Prepared, parts: PeerParts) {
-  const { identity, clock, kept } = prepared;
-  const tie = (wish: TyingWish) => tieToOthers(wish, parts, identity, clock);
-  const ownNews = () => newsOf(parts.mesh, parts.store, kept.current().zone);
-  const ports = { ...parts, clock, zone: kept.current().zone, ownNews, tie };
-  const ofCharter = [zones(ports), zoneTies(ports), zoneChanges(parts)];
-  return [...ofCharter, evacuations(parts), acceptances(ports), lateEditResource(ports)];
 }
 
 function hosted(

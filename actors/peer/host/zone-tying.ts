@@ -30,7 +30,6 @@ import type { Credentials } from '../../zone/admission/file-credentials.ts';
 import type { NewZone } from '../../zone/admission/tie-redemption.ts';
 import { withAddresses } from '../../zone/federation/charter/own-entry.ts';
 import type { OpenedParts } from '../peer-parts.ts';
-import type { HostOptions } from './host-options.ts';
 import type { Prepared } from './host-preparation.ts';
 import { zoneEntry } from '../zone-entry.ts';
 
@@ -175,17 +174,6 @@ export const federationPorts = ({ options, meshPort }: Prepared): FederationAddr
 
 export const otherZones = (view: Pick<StoreView, 'get'>): readonly string[] =>
   Object.keys(charterOf(view)?.zones ?? {}).filter((zone) => zone !== ownZone(view));
-
-/** Whoever joins with a token for a new zone founds that zone, and ties it afterwards. */
-export function asFounder(options: HostOptions): HostOptions {
-  const { join, ...rest } = options;
-  if (join?.token === undefined) return options;
-  const { address, token } = join;
-  const read = parseToken(token);
-  const newZone = read.ok ? read.value.newZone : undefined;
-  if (newZone === undefined) return options;
-  return { ...rest, zone: options.zone ?? newZone, tie: { address, token } };
-}
 
 /** What this peer shows to other zones. */
 export function zonePass(
