@@ -1,6 +1,6 @@
 // The packages that a node needs, and what does not work without each. Pure.
 
-import type { PackageManagerName } from './package-manager.ts';
+import type { PackageManagerName } from './package-installer.ts';
 
 export interface NeededPackage {
   /** Debian's name. */

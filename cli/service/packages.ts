@@ -4,7 +4,7 @@ import type { Terminal } from '../terminal.ts';
 import { findProgram, versionOf } from './machine-programs.ts';
 import { nameFor, packageProblem } from './needed-packages.ts';
 import type { FoundPackage, NeededPackage } from './needed-packages.ts';
-import { findPackageManager, installPackages } from './package-manager.ts';
+import { findPackageManager, installPackages } from './package-installer.ts';
 
 const pathOf = ({ provides }: NeededPackage): string | undefined =>
   provides.map(findProgram).find((path) => path !== undefined);

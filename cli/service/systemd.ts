@@ -42,7 +42,7 @@ export const readUnit = (): string | undefined =>
   existsSync(UNIT_FILE) ? readFileSync(UNIT_FILE, 'utf8') : undefined;
 
 export const isActive = async (unit: string): Promise<boolean> =>
-  /^activ/.test(await systemctl('show', '--property=ActiveState', '--value', unit));
+  (await systemctl('show', '--property=ActiveState', '--value', unit)).startsWith('activ');
 
 /** Stops it and removes its file, if there is one. */
 export async function removeUnit(unit: string): Promise<void> {

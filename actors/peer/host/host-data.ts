@@ -35,7 +35,8 @@ export const placesIn = (directory: string) => ({
 });
 
 /** Lock files, rotated audit logs, logs that were set aside, and the key of the kubeconfig. */
-const OTHER_ENTRIES = /^(lock\.\d+\.[\w-]+|audit(-[\dTZ.-]+)?\.log|log\.set-aside-.+|kubeconfig\.(client\.json.*|[0-9a-f]{8}))$/;
+const OTHER_ENTRIES =
+  /^(lock\.\d+\.[\w-]+|audit(-[\dTZ.-]+)?\.log|log\.set-aside-.+|kubeconfig\.(client\.json.*|[0-9a-f]{8}))$/;
 
 /** Those of the names in a data directory that a peer has made. The directory may also hold files of its user. */
 export function dataEntries(names: readonly string[]): readonly string[] {

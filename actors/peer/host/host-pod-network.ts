@@ -23,8 +23,7 @@ export function hostPodNetwork(socket: string, identity: Identity): MachinePodNe
     openProbes: openUdpWayProbes,
     isEngineFree: engine.isFree,
     hasEngineNetwork: engine.isReady,
-    configureEngine: (ranges) =>
-      engine.configure(engineConfiguration(ranges, addresses)),
+    configureEngine: (ranges) => engine.configure(engineConfiguration(ranges, addresses)),
     wireKeys: wireKeysOf(identity),
     remove: async () => {
       await links.run([...REMOVE_ALL, `rm -rf ${RUNTIME_ROOT}/${identity.peer}`]);

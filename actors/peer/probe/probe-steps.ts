@@ -35,12 +35,12 @@ export interface NetworkCheck {
   readonly isDeniedByPolicy: boolean;
 }
 
-const FROM_PODS = "allow input from the range of pods (skein networks) in the machine's firewall";
+const FROM_PODS = "allow input from the range of pods (skein network) in the machine's firewall";
 const REMEDIES = {
   dns: FROM_PODS,
   service: FROM_PODS,
   'pod-to-pod':
-    'allow forwarding from and to the range of pods (skein networks) in the firewalls of the machines, and UDP between the machines',
+    'allow forwarding from and to the range of pods (skein network) in the firewalls of the machines, and UDP between the machines',
 } as const;
 
 export function networkStep({ name, target, why, isDeniedByPolicy }: NetworkCheck): ProbeStep {

@@ -1,6 +1,5 @@
 // Finds machines that cannot run images: their container engine is missing, unused or does not answer.
 
-import { PRIVATE_ENGINE_SOCKET } from '../../containers/cri/usual-sockets.ts';
 import type { Check, Finding } from '../finding.ts';
 
 const told = { check: 'engine' } as const;
@@ -29,7 +28,8 @@ export const engineCheck: Check = ({ peers }) =>
       dead === undefined
         ? `${name} finds no socket of a container engine: its pods cannot be started or ended`
         : `the container engine of ${name} does not answer at ${dead.path}: its pods cannot be started or ended`;
-    const unit = dead?.path === PRIVATE_ENGINE_SOCKET ? 'skein-containerd' : 'containerd';
+    // The usual engines have their socket in a directory with the name of their unit.
+    const unit = /^\/run\/([\w-]+)\/[^/]+$/.exec(dead?.path ?? '')?.[1] ?? 'containerd';
     const remedy = `see on that machine: systemctl status ${unit}; journalctl -u ${unit}`;
     return [{ ...told, severity: 'fault', peers: [name], sentence, remedy }];
   });

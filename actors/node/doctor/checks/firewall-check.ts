@@ -14,7 +14,7 @@ export const forwardingCheck: Check = ({ peers }) =>
           severity: 'fault',
           peers: [name],
           sentence: `the firewall of ${name} forwards nothing (chain ${chain}): its pods reach no other pod`,
-          remedy: `accept the range of pods (skein networks) there as source and as destination, such as with nft insert rule TABLE CHAIN ip saddr PODS accept comment skein, and the same with daddr; keep that in the firewall's configuration`,
+          remedy: `accept the range of pods (skein network) there as source and as destination, such as with nft insert rule TABLE CHAIN ip saddr PODS accept comment skein, and the same with daddr; keep that in the firewall's configuration`,
         },
       ];
     }

@@ -141,7 +141,9 @@ export function createNodeVolumeDisk(options: NodeVolumeDiskOptions): VolumeDisk
     pods: () =>
       attempt(async () => {
         const found = await Promise.all([pods, memory].map((top) => readdir(top).catch(() => [])));
-        return [...new Set(found.flat())].filter((name) => options.reserved?.includes(name) !== true);
+        return [...new Set(found.flat())].filter(
+          (name) => options.reserved?.includes(name) !== true,
+        );
       }),
     remove: (podUid) =>
       attempt(async () => {
