@@ -35,7 +35,7 @@ export function planData({ options, args, previous, stored }: InstallationReques
     if (token !== undefined)
       return membership?.isForeignToken(token) === false ? 'keep' : 'replace';
     throw refused(
-      `The peer of ${options.dataDirectory} ${state === 'left' ? 'has left its cluster' : `is no member any more (${membership?.ended})`}. ` +
+      `The peer of ${options.dataDirectory} ${state === 'left' ? 'has left its cluster' : 'is no member any more'}. ` +
         `To join a cluster, run \`skein install ADDRESS --token TOKEN\`. To found a new one: ${START_OVER}.`,
     );
   }

@@ -100,7 +100,7 @@ async function removeFormerPeer({ options, stored, replacesData }: Installation)
 export async function install(invocation: Invocation): Promise<void> {
   const { terminal } = invocation;
   const installation = await checkRequest(invocation);
-  const { options, args, isService, stored, replacesData } = installation;
+  const { options, args, isService, replacesData } = installation;
   const { dataDirectory } = options;
   await prepareMachine(installation, terminal);
   const flags = lastingFlags(args, terminal.directory, dataDirectory);
@@ -117,37 +117,36 @@ export async function install(invocation: Invocation): Promise<void> {
     return;
   }
   terminal.out(
-    isService
+    isService && options.join === undefined
       ? `Skein was a service here already, and runs this version now: skein up ${commandText(flags)}\n`
       : `Skein is a service now, and starts with this machine: ${ready}\n`,
   );
-  if (
-    membership.isWitness !== true &&
-    !(await probeNode(membership.name, dataDirectory, invocation))
-  ) {
-    terminal.out(
-      'Pods do not work on this machine yet. Fix that, then run `skein doctor --probe`.\n',
-    );
-  }
+  if (membership.isWitness !== true) await probeNode(membership.name, dataDirectory, invocation);
   const { file, passphrase } = options.restore ?? {};
   if (passphrase !== undefined && existsSync(`${file}.volumes`)) {
     await fillClaims({ file: file!, passphrase }, dataDirectory, invocation);
   }
   terminal.out(HOW_TO_LOOK);
-  const isNewPeer = stored.state === 'new' || replacesData;
-  if (isNewPeer && membership.isFounder) await printJoinCommand(ready, dataDirectory, terminal);
+  if (membership.isFounder && (!isService || replacesData)) {
+    await printJoinCommand(
+      args.texts('announce')[0] ?? /\bmesh=(\S+)/.exec(ready)![1]!,
+      dataDirectory,
+      terminal,
+    );
+  }
 }
 
 async function printJoinCommand(
-  ready: string,
+  address: string,
   dataDirectory: string,
   terminal: Terminal,
 ): Promise<void> {
-  const address = /\bmesh=(\S+)/.exec(ready)![1]!.replace(/:7460$/, '');
+  // Nobody can dial a peer that announces no address.
+  if (address === 'none') return;
   const token = await createJoinToken(dataDirectory, terminal);
   terminal.out(
     'To add a machine whose root also administers this cluster, run this there within an hour:\n' +
-      `  ./skein install ${address} --token ${token}\n` +
+      `  ./skein install ${address.replace(/:7460$/, '')} --token ${token}\n` +
       '`skein token create` prints other tokens.\n',
   );
 }

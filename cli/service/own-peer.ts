@@ -56,25 +56,30 @@ export const createJoinToken = (dataDirectory: string, terminal: Terminal): Prom
     return status.token;
   });
 
-/** Runs `skein doctor --probe` for one node, which prints its result. Resolves with whether it has passed. */
-export const probeNode = (
+/** Runs `skein doctor --probe` for one node, which prints its result. A failure does not undo the installation. */
+export async function probeNode(
   node: string,
   dataDirectory: string,
   invocation: Invocation,
-): Promise<boolean> =>
-  withSession(dataDirectory, invocation.terminal, async (session) => {
+): Promise<void> {
+  const { terminal } = invocation;
+  const code = await withSession(dataDirectory, terminal, (session) => {
     const args = parseArguments(doctorCommand, ['--probe', `--node=${node}`]);
-    const doctor = {
+    return doctorCommand.run({
       ...invocation,
       command: doctorCommand,
       args,
       session: () => Promise.resolve(session),
-    };
-    return ((await doctorCommand.run(doctor)) ?? EXIT.done) === EXIT.done;
-  }).catch((error: unknown) => {
-    invocation.terminal.out(`The probe could not run: ${asFailure(error).message}\n`);
-    return false;
-  });
+    });
+  }).catch((error: unknown) =>
+    terminal.out(`The probe could not run: ${asFailure(error).message}\n`),
+  );
+  if (code === EXIT.refused) {
+    terminal.out(
+      'Pods do not work on this machine yet. Fix that, then run `skein doctor --probe`.\n',
+    );
+  }
+}
 
 /** Gives the claims of a restored cluster their data. A claim that cannot be filled yet is reported, and keeps waiting. */
 export const fillClaims = (

@@ -25,6 +25,8 @@ import { readUnit, removeUnit, systemctl, UNIT } from './systemd.ts';
 
 /** These hold only what running peers and their pods need. */
 const RUNTIME_DIRECTORIES = ['/run/skein', '/dev/shm/skein', '/var/tmp/skein'];
+/** Other peers and other users of CNI may have files in these. */
+const SHARED_DIRECTORIES = ['/var/lib/skein-volumes', '/var/lib/cni/results', '/var/lib/cni'];
 /** The arguments of a peer, as /proc has them. */
 const PEER_COMMAND = /(^|\/)skein(\.js|-linux-\w+)?\0(up|join)\0/;
 
@@ -110,7 +112,7 @@ export async function purge(
   await removePrivateEngine();
   for (const path of [...ownPaths(dataDirectory), ...RUNTIME_DIRECTORIES])
     await removeDirectory(path);
-  for (const directory of [dataDirectory, '/var/lib/skein-volumes']) removeIfEmpty(directory);
+  for (const directory of [dataDirectory, ...SHARED_DIRECTORIES]) removeIfEmpty(directory);
   removeIfUnused(dirname(DEVICE_DRIVERS));
   // These go last, so that the command can be repeated after a failure.
   await removeUnit(UNIT);

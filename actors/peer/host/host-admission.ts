@@ -222,7 +222,7 @@ export function createHostAdmission(options: HostAdmissionOptions): HostAdmissio
     if (hasEnded || isStopped) return;
     hasEnded = true;
     const { cluster } = kept.current();
-    const sentence = `this peer was a member of cluster ${cluster} and ${what}; its pods are ended here and may run elsewhere. To let it in again make a new token at a member, skein token create, and run skein join ADDRESS --token TOKEN with this data directory; otherwise remove the directory`;
+    const sentence = `this peer was a member of cluster ${cluster} and ${what}; its pods are ended here and may run elsewhere. To let it in again make a new token at a member, skein token create, and run skein join ADDRESS --token TOKEN with this data directory (for a service, skein install with the same words); otherwise remove the directory`;
     options.onEnded(new SkeinError('forbidden', sentence));
   };
 

@@ -16,7 +16,7 @@ export interface StoredPeer {
   /** `ended`: it was removed or found to be a clone, and may join again. After `left` it cannot. */
   readonly state: 'new' | 'member' | 'ended' | 'left';
   /** Present in the states `member` and `ended`. */
-  readonly membership?: Pick<Credentials, 'cluster' | 'zone' | 'name' | 'isWitness' | 'ended'> & {
+  readonly membership?: Pick<Credentials, 'cluster' | 'zone' | 'name' | 'isWitness'> & {
     readonly isFounder: boolean;
     /** Whether the token joins another cluster or founds another zone. False for a text that is no token. */
     readonly isForeignToken: (token: string) => boolean;
@@ -41,6 +41,6 @@ export async function readStoredPeer(dataDirectory: string): Promise<StoredPeer>
   };
   const { cluster, zone, name, isWitness, ended } = credentials;
   const isFounder = credentials.introductions.length === 0;
-  const membership = { cluster, zone, name, isWitness, ended, isFounder, isForeignToken };
+  const membership = { cluster, zone, name, isWitness, isFounder, isForeignToken };
   return { id, choice, state: ended === undefined ? 'member' : 'ended', membership };
 }
