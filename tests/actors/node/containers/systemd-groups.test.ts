@@ -5,9 +5,11 @@ import { describe, it } from 'mocha';
 import { otherKernelTrouble, runUnderSystemd } from '../../../containerd/systemd/other-kernel.ts';
 import { skipBecause } from '../../../skip-because.ts';
 
-const LIMIT_MS = 240_000;
+/** Only ends a hang: the other kernel has one processor, and other tests run beside it. */
+const LIMIT_MS = 10 * 60_000;
 
-describe('containers whose control groups systemd makes', () => {
+describe('containers whose control groups systemd makes', function () {
+  this.timeout(LIMIT_MS + 60_000);
   before(async function () {
     skipBecause(this, 'systemd', await otherKernelTrouble());
   });
