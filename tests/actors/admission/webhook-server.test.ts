@@ -17,6 +17,7 @@ import { createServiceClient } from '../../../actors/objects/services/service-cl
 import { createObjects } from '../../../actors/objects/store/object-store.ts';
 import { createSeededRandom, createSystemClock, ok } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
+import { HANG_MS } from '../../patience.ts';
 import { createAuthority } from '../api/certificates.ts';
 import type { TestAuthority } from '../api/certificates.ts';
 import { createMemoryStore } from '../objects/memory-store.ts';
@@ -102,7 +103,7 @@ describe('a webhook s server', () => {
     id: 'a',
     client: { url: `https://127.0.0.1:${port()}${path}`, caBundle },
     body: 'ü',
-    timeoutMs: 10_000,
+    timeoutMs: HANG_MS,
     ...more,
   });
   const refused = (answer: Result<unknown>): string => {
@@ -113,11 +114,11 @@ describe('a webhook s server', () => {
   it('is asked by its URL, or by its Service over the mesh', async () => {
     const url = await ask(byUrl('/a'));
     assert.ok(url.ok);
-    assert.equal(String(url.value.body), 'POST /a?timeout=10s ü');
+    assert.equal(String(url.value.body), `POST /a?timeout=${HANG_MS / 1_000}s ü`);
     const service = { namespace: 'default', name: 'hook', path: '/b' };
-    const meshed = await ask(byUrl('', { client: { service, caBundle }, timeoutMs: 1_500 }));
+    const meshed = await ask(byUrl('', { client: { service, caBundle }, timeoutMs: 99_500 }));
     assert.ok(meshed.ok);
-    assert.equal(String(meshed.value.body), 'POST /b?timeout=2s ü');
+    assert.equal(String(meshed.value.body), 'POST /b?timeout=100s ü');
   });
 
   it('is believed when the bundle holds its own certificate, but not another of its authority', async () => {
