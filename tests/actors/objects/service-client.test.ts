@@ -6,7 +6,7 @@ import { createServer } from 'node:https';
 import type { Server } from 'node:https';
 import { connect } from 'node:net';
 import type { AddressInfo } from 'node:net';
-import { PassThrough } from 'node:stream';
+import { Duplex } from 'node:stream';
 import { createObjects } from '../../../actors/objects/store/object-store.ts';
 import { createServiceClient } from '../../../actors/objects/services/service-client.ts';
 import type { ServiceQuestion } from '../../../actors/objects/services/service-client.ts';
@@ -67,7 +67,7 @@ describe('a question to a Service', () => {
     streams: {
       connect: async (target, port) => {
         assert.deepEqual([target, port], [{ node: 'n', uid: 'p' }, 8443]);
-        if (isSilent) return ok(new PassThrough());
+        if (isSilent) return ok(new Duplex({ read() {}, write: (_, __, done) => done() }));
         return ok(connect((server.address() as AddressInfo).port, '127.0.0.1'));
       },
     },
