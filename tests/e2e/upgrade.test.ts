@@ -197,7 +197,7 @@ async function startAsService(zone: SmallZone, name: string): Promise<void> {
   }
 }
 
-/** Takes a zone of this build from format level 1 to 2, which seals Secrets and locks the program `old` out. */
+/** Takes a zone of this build to the newest format level, which has sealed Secrets and locks the program `old` out. */
 async function raiseFormatLevel(
   zone: SmallZone,
   old: string,
@@ -205,7 +205,7 @@ async function raiseFormatLevel(
 ): Promise<void> {
   await eventually(
     () => zone.skein('ada', ['upgrade']),
-    ({ out }) => /at level 1 and can rise to 2[^]*Next: skein upgrade finish/.test(out),
+    ({ out }) => /at level [12] and can rise to 3[^]*Next: skein upgrade finish/.test(out),
   );
   await insist(() => zone.skein('ada', ['upgrade', 'finish']));
   await served();
@@ -318,10 +318,8 @@ async function upgradeFrom(version: ReleasedVersion): Promise<void> {
       assert.equal(tooOld.length, version === '0.1.0' ? 2 : 0, err);
     });
     await replaceAll(old, false, scaleUnder);
-    if (version === '0.1.0') {
-      await replaceAll(PROGRAM, false);
-      await raiseFormatLevel(zone, old, () => Promise.all([writer.next(), reader.next()]));
-    }
+    await replaceAll(PROGRAM, false);
+    await raiseFormatLevel(zone, old, () => Promise.all([writer.next(), reader.next()]));
     await Promise.all([writer.stop(), reader.stop()]);
 
     const kept = new Set((await listed(zone, MAPS_PATH)).map(nameOf));
@@ -348,10 +346,10 @@ describe('an upgrade', function () {
   // Up to nine peers are replaced, one after the other.
   this.timeout(25 * 60_000);
 
-  it('from 0.1.0 goes one by one, back and finally through, and nobody notices', () =>
-    upgradeFrom('0.1.0'));
-
-  it('from 0.2.0 goes one by one and back, and nobody notices', () => upgradeFrom('0.2.0'));
+  for (const version of ['0.1.0', '0.2.0'] as const) {
+    it(`from ${version} goes one by one, back and finally through, and nobody notices`, () =>
+      upgradeFrom(version));
+  }
 });
 
 const hasNeverRestarted = ({ status }: ApiObject): boolean =>
