@@ -14,7 +14,7 @@ import { connectKeeper } from './keeper-client.ts';
 import { createKeptPod } from './kept-pod.ts';
 import type { KeptPod } from './kept-pod.ts';
 import type { PodAddressing } from './pod-addressing.ts';
-import { podDirectory, podUids } from './pod-directory.ts';
+import { instanceOf, podDirectory, podUids } from './pod-directory.ts';
 import type { PodDirectory, PodRecord } from './pod-directory.ts';
 import { userOf } from './pod-user.ts';
 import type { PodUsers } from './pod-user.ts';
@@ -129,7 +129,13 @@ export function createPodTable(
     run: (config) =>
       running(config.uid, async () => {
         const entry = entries.get(config.uid);
-        if (entry?.record.state !== 'ready') return make(config);
+        if (entry?.record.state !== 'ready') {
+          // A container that never started is configured for the address and the user of the former sandbox.
+          for (const { name, attempt, state } of entry?.pod.statuses() ?? []) {
+            if (state === 'created') await entry!.pod.removeInstance(instanceOf(name, attempt));
+          }
+          return make(config);
+        }
         const kept = await entry.pod.keep();
         return kept.ok ? ok(entry.pod.sandbox()) : kept;
       }),
