@@ -29,9 +29,11 @@ const folders = readdirSync('.').filter((name) => ['docs', 'examples'].includes(
 /** Those written for users. */
 export const userDocuments: readonly string[] = ['README.md', ...folders.flatMap(markdownOf)];
 
-/** Fenced blocks and indented ones, each as its lines. */
+/** Fenced blocks and indented ones, each as its lines. Those of the language `console` are run by tests/acceptance/. */
 function blocksOf(text: string): readonly string[] {
-  const fenced = [...text.matchAll(/^```[^\n]*\n([\s\S]*?)^```/gm)].map(([, block]) => block!);
+  const fenced = [...text.matchAll(/^```([^\n]*)\n([\s\S]*?)^```/gm)].flatMap(
+    ([, language, block]) => (language === 'console' ? [] : block!),
+  );
   const rest = text.replace(/^```[\s\S]*?^```/gm, '');
   const indented = [...rest.matchAll(/(?:^ {4}.*\n?)+/gm)].map(([block]) =>
     block.replace(/^ {4}/gm, ''),

@@ -29,6 +29,8 @@ import { createShellNetworkLinks } from '../actors/node/routing/pods/shell-netwo
 import { openUdpFrameSocket } from '../actors/node/routing/pods/udp-frame-socket.ts';
 import { openUdpWayProbes } from '../actors/node/routing/pods/udp-way-probes.ts';
 import { hostDrivers } from '../actors/peer/host/host-drivers.ts';
+import { hostProbe } from '../actors/peer/host/host-probe.ts';
+import { readStoredPeer } from '../actors/peer/host/stored-peer.ts';
 import { readPrice, usablePort } from '../actors/peer/host/host-machine.ts';
 import { adminPeriod } from '../actors/zone/admission/file-kubeconfig.ts';
 import { toDuplex } from '../mesh/libp2p/byte-stream.ts';
@@ -213,6 +215,15 @@ const files: Faults = {
     const path = join(directory, 'kubeconfig');
     writeFileSync(`${path}.client.json`, '');
     assert.ok(adminPeriod({ path, name: 'a' }, 'node', '').notAfterMs < Date.now());
+  },
+  'a damaged result of a probe counts as none': async (directory) => {
+    const path = join(directory, 'probe.json');
+    writeFileSync(path, '{"node":');
+    assert.equal(await hostProbe(path).load(), undefined);
+  },
+  'a damaged membership is named, and does not pass for a new peer': async (directory) => {
+    writeFileSync(join(directory, 'membership.json'), '');
+    await assert.rejects(readStoredPeer(directory), /membership\.json are damaged/);
   },
   'a damaged choice of drivers is named, with what to do': async (directory) => {
     const places = { pods: directory, engine: directory, drivers: join(directory, 'drivers.json') };
@@ -475,8 +486,12 @@ const faults: Readonly<Record<string, Faults | string>> = {
   'actors/peer/host/host-logs.ts': 'nothing of the outside fails here',
   'actors/peer/host/host-machine.ts': machine,
   'actors/peer/host/host-metrics.ts': 'nothing of the outside fails here',
+  'actors/peer/host/host-probe.ts': files,
   'actors/peer/host/host-proxy.ts': 'nothing of the outside fails here',
+  'actors/peer/host/host-removal.ts': 'acceptance/install.test.ts',
+  'actors/peer/host/host-restoration.ts': 'e2e/backup.test.ts',
   'actors/peer/host/host-volumes.ts': 'nothing of the outside fails here',
+  'actors/peer/host/stored-peer.ts': files,
   'actors/zone/alerts/receivers/tell-receiver.ts':
     'actors/zone/alerts/receivers/tell-receiver.test.ts',
   'actors/zone/ingress/acme/https-acme-client.ts':

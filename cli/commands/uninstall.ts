@@ -17,7 +17,7 @@ export const uninstallCommand: Command = {
     yes: { help: 'with --purge: do not ask' },
   },
   asksPeer: false,
-  examples: ['skein uninstall', 'skein leave --peer peer-2 && skein uninstall --purge'],
+  examples: ['skein uninstall', 'skein uninstall --purge'],
   run: async (invocation) => {
     const { args, terminal } = invocation;
     if (args.positionals.length > 0) throw wrongUsage('It takes no argument.', 'uninstall');

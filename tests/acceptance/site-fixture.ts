@@ -6,7 +6,7 @@ import { startSite } from './site.ts';
 import type { Site } from './site.ts';
 
 /** The first suite also builds the Debian image and the release. */
-const SUITE_TIMEOUT_MS = 20 * 60_000;
+const SUITE_TIMEOUT_MS = 30 * 60_000;
 const JOURNAL_LINES_LIMIT = 25;
 
 /** Call it inside `describe`. After a failed test, it prints the end of each peer's log. */
