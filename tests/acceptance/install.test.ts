@@ -8,6 +8,7 @@ import { useSite } from './site-fixture.ts';
 
 const UNPACK = 'mkdir release; tar -xzf skein-*.tar.gz --strip-components=1 -C release';
 const INSTALL = 'release/skein install';
+const PROXY_PID = 'cat /run/skein/*/ingress/haproxy.pid';
 
 /** Docker's package configures containerd this way, and its daemon makes the forward chain drop packets. */
 const LIKE_DOCKER = `apt-get update
@@ -136,13 +137,29 @@ describe('the installation of Skein', function () {
     for (const command of ['skein leave --peer docker', 'skein peers remove docker']) {
       await eventually(fromOutside, (page) => page.includes('Welcome to nginx'));
       // The next run of the peer has to find the proxy of this one.
+      const proxy = await docker.run(PROXY_PID);
       await docker.run(INSTALL);
+      assert.equal(await docker.run(PROXY_PID), proxy);
       await bare.run(command);
       await untilStopped();
       await assertRefused(docker, INSTALL, /skein install ADDRESS --token TOKEN/);
       assert.match(await docker.run(await join()), /probe of docker: passed/);
     }
     await eventually(fromOutside, (page) => page.includes('Welcome to nginx'));
+  });
+
+  it('repairs what a restart of release 0.2.0 has deleted: pod addresses and the files of the proxy', async () => {
+    const reservation = `cat /run/skein/*/addresses/skein/$(skein get pod web -o 'jsonpath={.status.podIP}')`;
+    const before = await bare.run(reservation);
+    await bare.run(
+      `systemctl stop skein; rm -r /run/skein/*/addresses /run/skein/*/ingress; ${INSTALL}`,
+    );
+    assert.equal(await bare.run(reservation), before);
+    await bare.run(`skein create ingress new --rule 'new.test/*=web:80'`);
+    await eventually(
+      () => docker.runInNetwork('curl -s -m 5 -H Host:new.test 192.0.2.11 || true'),
+      (page) => page.includes('Welcome to nginx'),
+    );
   });
 
   it('is purged after a question, which leaves the machine as it was before', async () => {

@@ -4,7 +4,7 @@ import { sealingKeyFrom, sha256 } from '../../../mesh/index.ts';
 import type { Identity } from '../../../mesh/index.ts';
 import { createEngineNetwork } from '../../node/containers/cri/engine-network.ts';
 import { REMOVE_ALL } from '../../node/routing/pods/entries-left.ts';
-import { engineConfiguration } from '../../node/routing/pods/engine-configuration.ts';
+import { engineConfiguration, NETWORK_NAME } from '../../node/routing/pods/engine-configuration.ts';
 import { createShellNetworkLinks } from '../../node/routing/pods/shell-network-links.ts';
 import { openUdpFrameSocket } from '../../node/routing/pods/udp-frame-socket.ts';
 import { openUdpWayProbes } from '../../node/routing/pods/udp-way-probes.ts';
@@ -23,7 +23,10 @@ export function hostPodNetwork(socket: string, identity: Identity): MachinePodNe
     openProbes: openUdpWayProbes,
     isEngineFree: engine.isFree,
     hasEngineNetwork: engine.isReady,
-    configureEngine: (ranges) => engine.configure(engineConfiguration(ranges, addresses)),
+    configureEngine: async (ranges) => {
+      const reserved = await engine.reserveAddresses(`${addresses}/${NETWORK_NAME}`);
+      return reserved.ok ? engine.configure(engineConfiguration(ranges, addresses)) : reserved;
+    },
     wireKeys: wireKeysOf(identity),
     remove: async () => {
       await links.run([...REMOVE_ALL, `rm -rf ${RUNTIME_ROOT}/${identity.peer}`]);

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
+import { reserveAddresses } from './address-reservations.ts';
 import { createCriClient } from './cri-client.ts';
 import type { CriClient } from './cri-client.ts';
 
@@ -36,6 +37,8 @@ export interface EngineNetwork {
   readonly isReady: () => Promise<boolean>;
   /** Resolves when the engine uses it. The same text again changes nothing. */
   readonly configure: (configuration: string) => Promise<Result<void>>;
+  /** Makes sure that this directory of host-local has the addresses of all running pods. */
+  readonly reserveAddresses: (directory: string) => Promise<Result<void>>;
   /** The engine has none of ours afterwards, even if it does not answer now. */
   readonly remove: () => Promise<void>;
 }
@@ -70,6 +73,8 @@ export function createEngineNetwork(socket: string): EngineNetwork {
         await rename(`${path}.new`, path);
         return untilTaken(client);
       }),
+    reserveAddresses: (directory) =>
+      withPlace((_place, client) => reserveAddresses(client, directory)),
     remove: async () => {
       await withPlace(() => Promise.resolve(ok(undefined)));
       await rm(join(known.directory, OWN_FILE), { force: true });

@@ -2,6 +2,9 @@
 
 import { POD_MTU } from './machine-links.ts';
 
+/** host-local keeps its files in a directory of this name. */
+export const NETWORK_NAME = 'skein';
+
 /**
  * `ptp` leads each pod to the machine by a link of its own, so all packets pass its rules, also those between two pods.
  * `addresses` is a directory that is empty after a restart of the machine: nobody else frees the addresses of pods
@@ -16,5 +19,5 @@ export function engineConfiguration(ranges: readonly string[], addresses: string
     routes: everywhere,
   };
   const plugins = [{ type: 'ptp', ipMasq: false, mtu: POD_MTU, ipam }];
-  return `${JSON.stringify({ cniVersion: '0.4.0', name: 'skein', plugins }, undefined, 2)}\n`;
+  return `${JSON.stringify({ cniVersion: '0.4.0', name: NETWORK_NAME, plugins }, undefined, 2)}\n`;
 }

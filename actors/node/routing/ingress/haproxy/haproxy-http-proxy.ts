@@ -25,7 +25,7 @@ import type { ProxySite } from '../proxy-site.ts';
 import { updateOf } from '../proxy-update.ts';
 import type { LoadedSite } from '../proxy-update.ts';
 import { checkPlaces } from './free-places.ts';
-import { check, findProgram, isAlive, ownUser, start } from './haproxy-program.ts';
+import { check, findProgram, isAlive, ownUser, start, stopOrphan } from './haproxy-program.ts';
 import { command, masterAt, watchEnd } from './proxy-console.ts';
 import type { ProxyMaster } from './proxy-console.ts';
 
@@ -158,6 +158,7 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
     const addresses = options.addresses();
     const place = { directory, addresses, ports: options.ports, user: ownUser() };
     const isRunning = (await findMaster()) !== undefined;
+    if (!isRunning) await stopOrphan(directory);
     const isSame = isRunning && JSON.stringify(known?.place) === JSON.stringify(place);
     const told = updateOf(isSame ? known?.site : undefined, site);
     if (told.commands?.length === 0) return ok(undefined);

@@ -2,6 +2,7 @@
 
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync, readlinkSync, realpathSync } from 'node:fs';
+import { readdir, readlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { failed, ok, SkeinError } from '../../../../../runtime/index.ts';
 import type { Result } from '../../../../../runtime/index.ts';
@@ -53,6 +54,23 @@ export function isAlive(directory: string, pidFile: string, lastPid = 0): boolea
     return !existsSync(place) || readlinkSync(place) === realpathSync(directory);
   } catch {
     return false;
+  }
+}
+
+/**
+ * Stops a proxy whose directory was deleted, as release 0.2.0 did whenever its peer restarted. Such a proxy holds the
+ * ports and takes no commands. Its open connections may finish.
+ */
+export async function stopOrphan(directory: string): Promise<void> {
+  const pids = await readdir('/proc').catch(() => []);
+  for (const pid of pids.filter((name) => /^\d+$/.test(name))) {
+    try {
+      if ((await readlink(`/proc/${pid}/cwd`)) !== `${directory} (deleted)`) continue;
+      if (readFileSync(`/proc/${pid}/comm`, 'latin1') === 'haproxy\n')
+        process.kill(Number(pid), 'SIGUSR1');
+    } catch {
+      // It has ended, or belongs to another user.
+    }
   }
 }
 
