@@ -11,7 +11,7 @@ const SCORE_FILE = '/proc/self/oom_score_adj';
 /** A program of util-linux that can set what Node's spawn cannot. */
 const SETPRIV = '/usr/bin/setpriv';
 
-/** Throws like spawn when the program cannot be started. */
+/** `options` must make it a process group of its own. Throws like spawn when the program cannot be started. */
 export function spawnConfined(
   words: readonly string[],
   config: Pick<ProcessConfig, 'environment' | 'group' | 'oomScoreAdjust' | 'rights'>,
@@ -31,11 +31,24 @@ export function spawnConfined(
       gid: undefined,
     });
   };
-  const scored = (): ChildProcess =>
-    oomScoreAdjust === undefined ? start() : withScore(oomScoreAdjust, start);
-  if (group === undefined) return scored();
+  const scored = (act: () => ChildProcess): ChildProcess =>
+    oomScoreAdjust === undefined ? act() : withScore(oomScoreAdjust, act);
+  if (group === undefined) return scored(start);
   makeGroup(group.path, group.resources);
-  return inGroup(group.path, scored);
+  // If the program reached its memory limit while the keeper is still in the cgroup, the kernel would kill the keeper.
+  let child: ChildProcess | undefined;
+  const startStopped = (): ChildProcess => signalGroup((child = start()), 'SIGSTOP');
+  try {
+    return inGroup(group.path, () => scored(startStopped));
+  } finally {
+    if (child !== undefined) signalGroup(child, 'SIGCONT');
+  }
+}
+
+/** The child leads its process group, and cannot have been reaped yet. It has no pid if it could not be started. */
+function signalGroup(child: ChildProcess, signal: NodeJS.Signals): ChildProcess {
+  if (child.pid !== undefined) process.kill(-child.pid, signal);
+  return child;
 }
 
 /** The arguments for setpriv; empty when Node's spawn is enough. */
