@@ -1,6 +1,6 @@
 // The Node that the release embeds: its version, and its download from the npm registry.
 
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { run, stop } from './commands.mjs';
 
@@ -34,6 +34,8 @@ export function embeddedNode(processor) {
   const wanted = ['package/bin/node', 'package/LICENSE'];
   run('tar', ['-xzf', tarball, '-C', partial, '--strip-components=1', ...wanted]);
   rmSync(tarball);
+  // Pods of the tests run this Node as other users.
+  chmodSync(partial, 0o755);
   renameSync(partial, folder);
   return folder;
 }

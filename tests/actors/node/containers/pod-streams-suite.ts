@@ -54,9 +54,12 @@ export function pairedMeshes(): {
         // What a lost connection looks like at the other end.
         far.destroy();
       });
-      far.once('close', () => {
+      // Not on `close`: before that, Node 24 gives the other side a clean end, where the mesh gives it a reset.
+      const destroy = far.destroy.bind(far);
+      far.destroy = (error) => {
         if (!far.writableFinished) near.destroy();
-      });
+        return destroy(error);
+      };
       handlers.get(`${to} ${protocol}`)?.(`peer-${self}`, JSON.parse(JSON.stringify(header)), far);
       return ok(near);
     },
