@@ -5,6 +5,7 @@ import { createCriClient } from '../../actors/node/containers/cri/cri-client.ts'
 import type { CriClient } from '../../actors/node/containers/cri/cri-client.ts';
 import { killContained } from '../../actors/node/containers/cri/fence/pod-processes.ts';
 import { LABEL } from '../../actors/node/containers/cri/sandbox-config.ts';
+import { eventually } from '../e2e/small-zone.ts';
 import type { Machine } from './machine.ts';
 
 async function withSandboxes(
@@ -32,6 +33,10 @@ export const removeSandbox = (machine: Machine, uid: string): Promise<void> =>
   withSandboxes(machine, uid, async (engine, ids) => {
     for (const podSandboxId of ids) {
       assert.ok((await engine.call('StopPodSandbox', { podSandboxId })).ok);
-      assert.ok((await engine.call('RemovePodSandbox', { podSandboxId })).ok);
+      // The peer reacts to the stop, and the engine refuses a removal while the peer works on the same containers.
+      await eventually(
+        () => engine.call('RemovePodSandbox', { podSandboxId }),
+        ({ ok }) => ok,
+      );
     }
   });
