@@ -21,6 +21,7 @@ import { drainCommand } from './commands/drain.ts';
 import { editCommand } from './commands/edit.ts';
 import { evacuateCommand } from './commands/evacuate.ts';
 import { eventsCommand } from './commands/events.ts';
+import { evictionCommand } from './commands/eviction.ts';
 import { execCommand } from './commands/exec.ts';
 import { explainCommand } from './commands/explain.ts';
 import { exposeCommand } from './commands/expose.ts';
@@ -147,7 +148,7 @@ export const commandGroups: CommandGroups = [
       queryCommand,
     ],
   ],
-  ['Nodes', [cordonCommand, uncordonCommand, drainCommand, rebalanceCommand]],
+  ['Nodes', [cordonCommand, uncordonCommand, drainCommand, rebalanceCommand, evictionCommand]],
   ['After a loss, on a stopped peer', [recoverCommand, rejoinCommand]],
   ['Also', [kubeconfigCommand, completionCommand, versionCommand, firstFlightCommand]],
 ];

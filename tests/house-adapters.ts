@@ -32,6 +32,8 @@ export const adapters: readonly string[] = [
   'actors/zone/admission/x509-authority.ts',
   // Certificate authorities outside.
   'actors/zone/ingress/acme/https-acme-client.ts',
+  // The kernels of silent peers.
+  'actors/zone/replication/node-lifecycle/tcp-kernel-probe.ts',
   // Receivers of alerts.
   'actors/zone/alerts/receivers/tell-receiver.ts',
   // The encryption of backups.
@@ -126,4 +128,5 @@ export const adapters: readonly string[] = [
   'actors/peer/host/host-removal.ts',
   'actors/peer/host/host-volumes.ts',
   'actors/peer/host/stored-peer.ts',
+  'actors/peer/host/system-shutdown.ts',
 ];

@@ -492,6 +492,9 @@ const faults: Readonly<Record<string, Faults | string>> = {
   'actors/peer/host/host-restoration.ts': 'e2e/backup.test.ts',
   'actors/peer/host/host-volumes.ts': 'nothing of the outside fails here',
   'actors/peer/host/stored-peer.ts': files,
+  'actors/peer/host/system-shutdown.ts': 'actors/peer/system-shutdown.test.ts',
+  'actors/zone/replication/node-lifecycle/tcp-kernel-probe.ts':
+    'actors/zone/replication/kernel-probe.test.ts',
   'actors/zone/alerts/receivers/tell-receiver.ts':
     'actors/zone/alerts/receivers/tell-receiver.test.ts',
   'actors/zone/ingress/acme/https-acme-client.ts':

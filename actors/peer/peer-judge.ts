@@ -6,7 +6,7 @@ import { admissionRules } from '../zone/admission/record-rules.ts';
 import { clusterKey, parsePeer, peerKey, sealedAuthorityKey } from '../zone/admission/records.ts';
 import { alertRules } from '../zone/alerts/alert-duties.ts';
 import { backupRule } from '../zone/backup/backup-schedule.ts';
-import { writerLeaseRule } from '../node/containers/fencing/writer-lease.ts';
+import { writerLeaseRules } from '../node/containers/fencing/writer-lease.ts';
 import { foundingRule } from '../zone/duties/founder.ts';
 import { charterRules } from '../zone/federation/charter/record-rules.ts';
 import { followingRules, refuseAtCopy } from '../zone/federation/following/record-rules.ts';
@@ -25,6 +25,7 @@ import type { DutyDefinition } from '../zone/duties/duty.ts';
 import type { Authorization } from '../api/authorization/authorizer.ts';
 import { createUserJudge } from '../api/authorization/user-writes.ts';
 import { admissionRecordRule } from '../objects/admission-record.ts';
+import { evictionPolicyRule } from '../objects/eviction-policy.ts';
 import { imageSettingsRule } from '../objects/images/image-settings.ts';
 import { knownImagesRule } from '../objects/images/known-images.ts';
 import { loadedImagesRule } from '../objects/images/loaded-images.ts';
@@ -82,7 +83,8 @@ export function createPeerJudge(parts: PeerJudgeParts): ProposalJudge {
       backupRule,
       ...alertRules,
       rebalanceRule,
-      writerLeaseRule,
+      evictionPolicyRule,
+      ...writerLeaseRules,
       foundingRule(storageClassFounding),
       foundingRule(replicatedClassFounding),
       copiesRule(store.view),

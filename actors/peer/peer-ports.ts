@@ -51,6 +51,7 @@ import type { CertificateSigner } from '../zone/admission/signing/signing-actor.
 import type { SecretKeyKeeping } from '../zone/admission/secret-key-keeping.ts';
 import type { TellReceiver } from '../zone/alerts/receivers/receiver.ts';
 import type { AcmeClient } from '../zone/ingress/acme/acme-client.ts';
+import type { ProbeKernel } from '../zone/replication/node-lifecycle/silence-actor.ts';
 import type { BackupWork } from '../zone/backup/backup-actor.ts';
 import type { OpenedParts, PeerParts } from './peer-parts.ts';
 import type { ProbeMachine } from './probe/probe-machine.ts';
@@ -78,6 +79,7 @@ export interface MeshPorts {
   /** Signs with the key of the transport's `self`. */
   readonly signer: PeerSigner;
   readonly addressBook: AddressBook;
+  readonly probeKernel: ProbeKernel;
   readonly timing?: MeshTiming;
   /** Where a person said that a member is. */
   readonly findMember?: FindMember;
@@ -115,6 +117,8 @@ export interface MachinePorts {
   readonly platform: string;
   /** Milliseconds since boot, on a clock that also runs during suspension and is the same for all processes. */
   readonly sinceBootMs: () => number;
+  /** Whether the machine is shutting down. Absent where that cannot be known. */
+  readonly isShuttingDown?: () => Promise<boolean>;
   readonly measureLoad: () => Load;
   readonly measureProcess: ExpositionOptions['measureProcess'];
   readonly createReader: (driver: ContainerDriver) => ReadMachineState;

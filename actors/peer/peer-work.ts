@@ -13,7 +13,7 @@ import { availabilityDuty } from '../zone/aggregation/availability-actor.ts';
 import { backupDuty } from '../zone/backup/backup-actor.ts';
 import { createLocalPodStreams } from '../node/containers/streams/local-pod-streams.ts';
 import { containersActor } from '../node/containers/containers-actor.ts';
-import { fenceActor } from '../node/containers/fencing/fence-actor.ts';
+import { awaitFormerHolder } from '../node/containers/fencing/writer-lease.ts';
 import { createFencedDriver } from '../node/containers/fencing/fenced-driver.ts';
 import { createPodStreams } from '../node/containers/streams/mesh-pod-streams.ts';
 import { nodeStatusActor } from '../node/containers/node-status/node-status-actor.ts';
@@ -74,7 +74,8 @@ import { endpointHealthActor } from '../node/telemetry/endpoint-health-actor.ts'
 import { nodeFactsActor } from '../node/telemetry/node-facts-actor.ts';
 import { priceActor } from '../node/telemetry/price-actor.ts';
 import { createUsageCollection } from '../node/telemetry/usage-collection.ts';
-import type { Clock, Result } from '../../runtime/index.ts';
+import type { Fencing } from './fencing.ts';
+import type { Clock } from '../../runtime/index.ts';
 
 /** Takes addresses and starts to register the Node. Resolves with undefined if the peer ended before. */
 export async function takeUpWork(
@@ -98,7 +99,8 @@ export async function takeUpWork(
   };
   const self = { name: options.name, peerId: mesh.self };
   const place = await takePlace(registration, self);
-  if (place === undefined) return undefined;
+  await awaitFormerHolder({ view: store.view, node: self.name, peer: mesh.self }, ports, signal);
+  if (place === undefined || signal.aborted) return undefined;
   mesh.setFacts({ nodeAddress: place.nodeAddress });
   const podNetwork = openPodNetwork(ports);
   // The driver may have logs for it as soon as it opens.
@@ -212,6 +214,7 @@ export function spawnWork(
   ports: PeerPorts,
   parts: OpenedParts,
   work: Work,
+  { guard }: Fencing,
 ): void {
   const { system, mesh, store, objects } = parts;
   const { place, driver, disk, volumes, devices, logs, hasClusterAddresses, packets } = work;
@@ -240,19 +243,12 @@ export function spawnWork(
   const network = networkOf(store.view);
   const { dns, files } = ports.pods;
   const staticPods = work.probe?.pods.source ?? ports.pods.staticPods;
-  const fence = system.spawn(
-    'fence',
-    fenceActor,
-    { store, objects, driver, node, peer: mesh.self, sinceBootMs: ports.machine.sinceBootMs },
-    supervision,
-  );
-  const guard = (uid: string): Promise<Result<void>> =>
-    new Promise((settle) => fence.tell({ type: 'guard', uid, settle }));
   const containers = system.spawn(
     'containers',
     containersActor,
     {
       nodeName: node,
+      peer: mesh.self,
       hostIP: place.nodeAddress,
       api: hasClusterAddresses
         ? `${apiAddressOf(network)}:${API_SERVICE.port}`

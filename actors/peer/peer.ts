@@ -10,6 +10,7 @@
 //   ├─ load            publishes the machine's load
 //   ├─ event-loop      measures the delay of this process
 //   ├─ node-lifecycle  marks lost nodes while this peer leads the zone
+//   ├─ silence         times their silence while this peer leads the zone
 //   └─ duty-NAME       one for each singleton duty of the zone; runs it if this peer holds its lock **
 //
 //   * not at a witness, which only stores the log, votes, and serves the API
@@ -27,7 +28,7 @@ import {
 } from '../../consensus/index.ts';
 import type { Proposal, ProposalJudge, ZoneLog } from '../../consensus/index.ts';
 import { createMesh } from '../../mesh/index.ts';
-import { createActorSystem, failed, SkeinError, wait } from '../../runtime/index.ts';
+import { createActorSystem, failed, SkeinError } from '../../runtime/index.ts';
 import type { Clock } from '../../runtime/index.ts';
 import { haltAllPods } from '../node/containers/found-pods.ts';
 import { doctorActor, doctorProtocol } from '../node/doctor/doctor-actor.ts';
@@ -55,6 +56,7 @@ import type { AskService } from '../objects/services/service-client.ts';
 import { openEntrances } from '../objects/zones/passage.ts';
 import { watchQuorum } from './alert-work.ts';
 import { admitWrites } from './admitted-writes.ts';
+import { startFencing } from './fencing.ts';
 import { createOffers } from './offers.ts';
 import { openTies } from './open-ties.ts';
 import { ownDuties } from './own-duties.ts';
@@ -76,6 +78,7 @@ import { createCharterDesk } from '../zone/federation/charter/charter-desk.ts';
 import { serveFollowers } from '../zone/federation/following/follow-service.ts';
 import { answerOffers } from '../zone/federation/shares/offer-book.ts';
 import { nodeLifecycleActor } from '../zone/replication/node-lifecycle/node-lifecycle-actor.ts';
+import { silenceActor } from '../zone/replication/node-lifecycle/silence-actor.ts';
 import { createWebhookMeter } from '../node/telemetry/metrics/webhook-meter.ts';
 
 export interface Peer extends PeerParts {
@@ -89,11 +92,6 @@ export interface Peer extends PeerParts {
   /** Ends everything that runs in this process. Pods continue unless `endPods` is set. */
   readonly stop: (options?: { readonly endPods: boolean }) => Promise<void>;
 }
-
-/** A peer that stops is started again, as by an upgrade, or its pods are replaced after this. */
-const returnsWithinMs = 30_000;
-/** A mesh that failed tells nobody. */
-const farewellMs = 500;
 
 /** How long a closing leader waits for its successor. */
 const HAND_OVER_MS = 1_500;
@@ -255,6 +253,8 @@ async function compose(
     counters,
   });
   const { requests, print: metrics } = measuring.exposition;
+  const fencing = work && startFencing(options.name, ports, parts, work);
+  if (work !== undefined) spawnWork(options, ports, parts, work, fencing!);
   spawnActors(options, ports, parts, work, duties, { extensions, measuring });
   const { name: node } = options;
   const judge = work?.judge ?? createPolicyJudge(objects.view, node);
@@ -306,10 +306,7 @@ async function compose(
       closeEntrances();
       closeWrites();
       closeOffers();
-      // Its pods stay where they are, and run on.
-      if (!endPods && work !== undefined) {
-        await Promise.race([mesh.setLastFacts({ returnsWithinMs }), wait(clock, farewellMs)]);
-      }
+      if (!endPods) await fencing?.depart();
       await handOver(zoneLog, clock);
       await system.stop();
       if (endPods && work !== undefined) {
@@ -375,7 +372,6 @@ function spawnActors(
   told: { readonly extensions: ExtensionMemory; readonly measuring: Measuring },
 ): void {
   const { system, mesh, store, objects } = parts;
-  if (work !== undefined) spawnWork(options, ports, parts, work);
   const { name, version } = options;
   const survey: SurveyMachine = async () => ({
     ...(await ports.machine.survey(work?.driver.name)),
@@ -390,6 +386,8 @@ function spawnActors(
   system.spawn(doctorProtocol.path, doctorActor, source, supervision);
   const lifecycle = { store, objects, mesh, sparesForeignNodes: options.hasControllers === false };
   system.spawn('node-lifecycle', nodeLifecycleActor, lifecycle, supervision);
+  const { probeKernel } = ports.mesh;
+  system.spawn('silence', silenceActor, { store, objects, mesh, probeKernel }, supervision);
   spawnDuties(parts, ownDuties(duties, options));
   watchQuorum(parts, ports.api.tellReceiver);
 }

@@ -39,6 +39,9 @@ export const LEVELS = [
     level: 3,
     commit: '26568d6c',
     brings: {
+      'eviction-policy': 'Pods of a silent node are superseded first, and deleted after a wait.',
+      'lease-extensions': "A second lease keeps a node's single writers running through a restart.",
+      'unfenced-local-writers': 'Single writers with a local volume run without a lease.',
       'volume-schedules': 'Scheduled backups may include the data of volumes.',
     },
   },

@@ -6,12 +6,20 @@
 //                 freeze |  | resume
 
 import { allocations } from '../../actors/peer/resources/allocation-resource.ts';
+import { evictionPolicies } from '../../actors/peer/resources/skein-eviction-policy.ts';
 import { rebalances } from '../../actors/peer/resources/skein-rebalances.ts';
 import { evictThrough, leaveZone } from '../../actors/peer/leaving.ts';
 import { startPeer } from '../../actors/peer/peer.ts';
 import type { Peer } from '../../actors/peer/peer.ts';
 import type { PeerPorts } from '../../actors/peer/peer-ports.ts';
-import { createRingLogger, createSimulation, failed, ok, SkeinError } from '../../runtime/index.ts';
+import {
+  createRingLogger,
+  createSimulation,
+  failed,
+  ok,
+  SkeinError,
+  wait,
+} from '../../runtime/index.ts';
 import type {
   LogFields,
   Logger,
@@ -40,6 +48,7 @@ const ringLines = 4_000;
 const restartAfterMs = 1_000;
 /** A peer whose leaving failed, or was cut short, asks again after this. */
 const leaveAgainMs = 5_000;
+const kernelProbeTimeoutMs = 700;
 const leavePatienceMs = 120_000;
 /** Small segments, so that logs are cut and snapshots taken within minutes. */
 const segmentBytes = 256 * 1024;
@@ -56,6 +65,8 @@ export interface Life {
   /** When it last resumed from being frozen, true time. */
   wokenAtMs: number | undefined;
   isStopping: boolean;
+  /** Whether it stops because its machine shuts down. */
+  isShutdown: boolean;
   driver: { readonly crash: () => void } | undefined;
 }
 
@@ -102,8 +113,10 @@ export interface Cluster {
   readonly crash: (member: Member, how?: 'process' | 'power') => void;
   readonly freeze: (member: Member) => void;
   readonly resume: (member: Member) => void;
-  /** The process ends in order; resolves once it has. */
-  readonly stop: (member: Member) => Promise<void>;
+  /** The process ends in order, and with `shutdown` its machine after it; resolves once it has. */
+  readonly stop: (member: Member, how?: 'process' | 'shutdown') => Promise<void>;
+  /** The pods that clients have asked to delete, as NAMESPACE/NAME. */
+  readonly deletedByUser: Set<string>;
   /** Members whose peer is up and not frozen. */
   readonly up: () => readonly (Member & { readonly life: Life & { readonly peer: Peer } })[];
 }
@@ -241,6 +254,7 @@ export function createCluster(options: ClusterOptions): Cluster {
       peer: undefined,
       wokenAtMs: undefined,
       isStopping: false,
+      isShutdown: false,
       driver: undefined,
     };
     member.life = life;
@@ -304,14 +318,16 @@ export function createCluster(options: ClusterOptions): Cluster {
     });
   };
 
-  const stop = async (member: Member): Promise<void> => {
+  const stop: Cluster['stop'] = async (member, how = 'process') => {
     const { life } = member;
     if (life?.peer === undefined) return crash(member);
     if (life.isStopping) return;
     life.isStopping = true;
+    life.isShutdown = how === 'shutdown';
     log.info(`the world: ${member.name} stops`);
     await life.peer.stop();
     if (member.life !== life) return;
+    if (life.isShutdown) return crash(member, 'power');
     member.life = undefined;
     life.host.crash();
     network.crash(member.name);
@@ -340,6 +356,7 @@ export function createCluster(options: ClusterOptions): Cluster {
       life.host.resume();
     },
     stop,
+    deletedByUser: new Set(),
     up: () => members().filter(isUp),
   };
 }
@@ -399,6 +416,11 @@ function portsOf(
       transport: network.transport(name, host),
       signer: createSimulatedSigner(name),
       addressBook: machine.addressBook,
+      probeKernel: async ({ peer }) => {
+        const responds = network.reachesKernel(name, peer);
+        await wait(host.clock, responds ? 1 : kernelProbeTimeoutMs);
+        return responds;
+      },
       ...(guests !== undefined && {
         guests: createSimulatedGuests(guests.transport(name, host), host.clock),
       }),
@@ -417,6 +439,7 @@ function portsOf(
       },
       platform: 'linux/amd64',
       sinceBootMs: host.clock.monotonicMs,
+      isShuttingDown: () => Promise.resolve(life.isShutdown),
       measureLoad: () => ({ cpu: 0.1, memory: 0.1 }),
       measureProcess: () => [],
       createReader: () => machine.readState,
@@ -444,7 +467,11 @@ function portsOf(
         read: () => undefined,
         keys: () => [],
       },
-      extras: (parts) => [allocations(parts), rebalances({ ...parts, clock: host.clock })],
+      extras: (parts) => [
+        allocations(parts),
+        evictionPolicies(parts.store),
+        rebalances({ ...parts, clock: host.clock }),
+      ],
       ...(backups === undefined ? {} : { backups }),
       ...(tellReceiver === undefined ? {} : { tellReceiver }),
     },

@@ -25,6 +25,9 @@ export const faultKinds = [
   'wall-jump',
   'lost-sandbox',
   'leave',
+  'rolling-pause',
+  'slow-peer',
+  'shutdown',
 ] as const;
 
 export type FaultKind = (typeof faultKinds)[number] | 'lie';
@@ -139,14 +142,32 @@ function commit(
       }
       return;
     case 'restart':
-      void cluster.stop(target).then(() => {
+    case 'shutdown':
+      void cluster.stop(target, kind === 'restart' ? 'process' : kind).then(() => {
         startLater(target);
         stopped(target);
       });
       return;
     case 'freeze': {
       cluster.freeze(target);
-      return later(between(200, 15_000), () => cluster.resume(target));
+      return later(between(200, 30_000), () => cluster.resume(target));
+    }
+    case 'rolling-pause': {
+      const pauseMs = between(1_000, 5_000);
+      return cluster.members().forEach((member, turn) => {
+        later(turn * pauseMs + 1, () => cluster.freeze(member));
+        later((turn + 1) * pauseMs, () => cluster.resume(member));
+      });
+    }
+    case 'slow-peer': {
+      // A peer that is starved of CPU runs for a moment and then waits much longer.
+      const endMs = between(5_000, 30_000);
+      for (let atMs = 0; atMs < endMs; atMs += between(10, 60)) {
+        later(atMs, () => cluster.freeze(target));
+        atMs += between(100, 1_500);
+        later(atMs, () => cluster.resume(target));
+      }
+      return;
     }
     case 'partition': {
       const names = shuffled(

@@ -1,6 +1,7 @@
 // Peers that are stopped and started again, and Nodes that are deleted, in a cluster of whole peers in virtual time.
 
 import { deepEqual, equal } from 'node:assert/strict';
+import { isPodActive } from '../../actors/kinds/pod/pod-status.ts';
 import type { Cluster, Member } from './cluster.ts';
 import { settledCluster } from './settled-cluster.ts';
 
@@ -37,6 +38,7 @@ describe('a peer that is stopped', () => {
     await until('replaced', () => {
       const nodes = view()
         .list('Pod', 'default')
+        .filter(isPodActive)
         .map(({ spec }) => spec?.nodeName);
       return nodes.length === 6 && !nodes.includes(member.name) && !nodes.includes(undefined);
     });

@@ -20,12 +20,14 @@ import type { Cluster } from './cluster.ts';
 import { unmet } from './convergence.ts';
 import { faultKinds, startStorm } from './faults.ts';
 import type { ContainerWeather, FaultKind, Storm } from './faults.ts';
+import { checkHarm } from './harm-checker.ts';
 import { createHistory } from './history.ts';
 import type { History } from './history.ts';
 import { watchLeadership } from './leadership.ts';
 import type { Leadership } from './leadership.ts';
 import { noFaults } from './simulated-container-driver.ts';
 import { createWriters, disturbWriters, judgeWriters } from './single-writers.ts';
+import { createDeployment, createLocalWriter } from './steady-workloads.ts';
 import { judgeWatcher, startWatcher } from './watching.ts';
 import type { ApiWatcher } from './watching.ts';
 import { labelOf, startWorkload } from './workload.ts';
@@ -96,6 +98,7 @@ export async function runScenario(options: ScenarioOptions): Promise<Report> {
   const leadership = watchLeadership(cluster, judge.wrong);
   watchLines(cluster, judge.wrong);
   judgeWriters(cluster, judge.wrong);
+  const judgeHarm = checkHarm(cluster, judge.wrong);
   const run: Run = { cluster, judge, history, leadership };
 
   const random = simulation.random.fork('scenario');
@@ -104,7 +107,7 @@ export async function runScenario(options: ScenarioOptions): Promise<Report> {
   let workload: Workload | undefined;
   let storm: Storm | undefined;
   let convergedMs: number | undefined;
-  if (await boot(run, deployments)) {
+  if (await boot(run, deployments, kinds)) {
     workload = startWorkload({
       cluster,
       random: random.fork('workload'),
@@ -133,6 +136,7 @@ export async function runScenario(options: ScenarioOptions): Promise<Report> {
     workload.stop();
     stopDisturbing();
     convergedMs = await settle(run, workload, watchers);
+    judgeHarm();
   }
   return {
     seed: String(seed),
@@ -153,7 +157,11 @@ export async function runScenario(options: ScenarioOptions): Promise<Report> {
 }
 
 /** All peers, the namespace, and a Service for each Deployment to come. */
-async function boot({ cluster, judge }: Run, deployments: number): Promise<boolean> {
+async function boot(
+  { cluster, judge }: Run,
+  deployments: number,
+  kinds: readonly FaultKind[],
+): Promise<boolean> {
   const { simulation } = cluster;
   const members = cluster.members();
   const nodes = members.filter(({ isWitness }) => !isWitness).length;
@@ -176,6 +184,9 @@ async function boot({ cluster, judge }: Run, deployments: number): Promise<boole
   const namespace = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'default' } };
   await must(cluster, judge, { method: 'POST', path: '/api/v1/namespaces', body: namespace });
   await must(cluster, judge, createWriters);
+  await must(cluster, judge, createDeployment('steady', nodes));
+  // A machine that leaves takes its local volumes with it.
+  if (!kinds.includes('leave')) await must(cluster, judge, createLocalWriter);
   for (let i = 1; i <= deployments; i++) {
     await must(cluster, judge, {
       method: 'POST',

@@ -44,6 +44,7 @@ export interface SimulatedContainerHost {
   readonly driver: () => ContainerDriver & { readonly crash: () => void };
   /** A pod's sandbox ends unasked; its containers run on, as they do when only its first process is killed. */
   readonly loseSandbox: (uid: string) => void;
+  readonly hasLostSandbox: (uid: string) => boolean;
   /** Everything ends, as when the machine loses its power; what was on the disk stays. */
   readonly reboot: () => void;
   /** Containers that run now. */
@@ -106,6 +107,7 @@ export function createSimulatedContainerHost(
   const starts = new Map<string, number>();
   const watchers = new Set<(status: ContainerStatus) => void>();
   const sandboxWatchers = new Set<(lost: PodSandbox) => void>();
+  const lostSandboxes = new Set<string>();
   let lastAddress = 1;
 
   const change = (container: Container, status: ContainerStatus): void => {
@@ -169,6 +171,17 @@ export function createSimulatedContainerHost(
       if (container.starting !== undefined) end(container, SIGKILL_CODE);
     }
     pod.sandbox = { ...pod.sandbox, state: 'stopped', address: '' };
+  };
+  const expire = (pod: Pod, withinMs: number): void => {
+    pod.isOverdue = true;
+    // One that was asked to start a moment ago must not come after it.
+    for (const container of containersOf(pod.sandbox.config.uid)) {
+      if (container.starting === undefined) continue;
+      const kill = (): void => end(container, SIGKILL_CODE, 'DeadlineExceeded');
+      if (withinMs === 0) kill();
+      else if (container.behaviour.isStubborn) clock.setTimer(withinMs, kill);
+      else end(container, SIGTERM_CODE, 'DeadlineExceeded');
+    }
   };
   const nextAddress = (): string | undefined => {
     const held = new Set([...pods.values()].map(({ sandbox }) => sandbox.address));
@@ -309,23 +322,16 @@ export function createSimulatedContainerHost(
           })),
         ),
       wildcardListeners: () => answer([]),
-      setDeadline: (uid, remainingMs) => {
+      setDeadline: (uid, remainingMs, graceful) => {
         const pod = pods.get(uid);
         if (pod === undefined) return answer(notFound(uid));
+        const withinMs = Math.min(graceful?.withinMs ?? 0, remainingMs ?? 0);
         pod.deadline?.cancel();
-        pod.isOverdue = remainingMs !== undefined && remainingMs <= 0;
+        pod.isOverdue = remainingMs !== undefined && remainingMs <= withinMs;
         pod.deadline =
           remainingMs === undefined || faults.forgetsDeadlines === true
             ? undefined
-            : clock.setTimer(remainingMs, () => {
-                pod.isOverdue = true;
-                for (const container of containersOf(uid)) {
-                  // One that was asked to start a moment ago must not come after it.
-                  if (container.starting !== undefined) {
-                    end(container, SIGKILL_CODE, 'DeadlineExceeded');
-                  }
-                }
-              });
+            : clock.setTimer(remainingMs - withinMs, () => expire(pod, withinMs));
         return answer(ok(undefined));
       },
       close: async () => leave(),
@@ -339,8 +345,10 @@ export function createSimulatedContainerHost(
       const pod = pods.get(uid);
       if (pod?.sandbox.state !== 'ready') return;
       pod.sandbox = { ...pod.sandbox, state: 'lost' };
+      lostSandboxes.add(uid);
       for (const lost of sandboxWatchers) lost(pod.sandbox);
     },
+    hasLostSandbox: (uid) => lostSandboxes.has(uid),
     reboot: () => {
       for (const container of containers.values()) {
         if (container.starting !== undefined) {

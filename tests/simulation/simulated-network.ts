@@ -50,6 +50,8 @@ export interface SimulatedNetwork {
   readonly crash: (peer: PeerId) => void;
   /** The machine of `peer` is gone without a word: links die by timeout. Crash its host as well. */
   readonly vanish: (peer: PeerId) => void;
+  /** Whether the machine of `to` has power and answers `from`, whatever its peer does. */
+  readonly reachesKernel: (from: PeerId, to: PeerId) => boolean;
   /** `peer` is found at these addresses from now on, and at no other; links that are up stay. */
   readonly move: (peer: PeerId, addresses: readonly string[]) => void;
   readonly counters: () => NetworkCounters;
@@ -64,6 +66,7 @@ export function createSimulatedNetwork(
   const counters: NetworkCounters = { frames: 0, bytes: 0, dropped: 0, published: 0 };
   const transports = new Map<PeerId, SimulatedTransport>();
   const links = new Set<string>();
+  const vanished = new Set<PeerId>();
   const paths = new Map<string, Partial<PathConditions>>();
   let usual = GOOD_PATH;
   let groupOf: ReadonlyMap<PeerId, number> | undefined;
@@ -155,6 +158,7 @@ export function createSimulatedNetwork(
       for (const other of linksOf(peer)) linkDown(peer, other);
       const transport = createSimulatedTransport(core, peer, host);
       transports.set(peer, transport);
+      vanished.delete(peer);
       return transport;
     },
     setPath,
@@ -176,7 +180,10 @@ export function createSimulatedNetwork(
       for (const other of linksOf(peer)) linkDown(peer, other);
       transports.delete(peer);
     },
+    reachesKernel: (from, to) =>
+      !vanished.has(to) && !pathOf(from, to).isCut && !pathOf(to, from).isCut,
     vanish: (peer) => {
+      vanished.add(peer);
       transports.get(peer)?.die();
       transports.delete(peer);
       simulation.schedule(LINK_TIMEOUT_MS, () => {

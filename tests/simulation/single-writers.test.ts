@@ -83,7 +83,7 @@ const replace = (cluster: Cluster, name: string): void =>
   });
 
 describe('single writers of a simulated cluster', function () {
-  it('run again within 10 s of the death of their peer, leader or not, and never twice', async () => {
+  it('run again within 25 s of the death of their peer, leader or not, and never twice', async () => {
     const { cluster, live, wrongs, until, pass, machineOf } = await raise(1);
     const tookMs: number[] = [];
     for (let round = 0; round < 8; round++) {
@@ -91,7 +91,7 @@ describe('single writers of a simulated cluster', function () {
       const victim = machineOf(name);
       cluster.crash(victim);
       const isBack = (): boolean => ![undefined, victim.name].includes(live.get(name)?.machine);
-      tookMs.push(await until(`${name} runs elsewhere`, isBack, 10_000));
+      tookMs.push(await until(`${name} runs elsewhere`, isBack, 25_000));
       cluster.start(victim);
       const isWhole = (): boolean => cluster.up().length === 3 && live.size === writerCount;
       await until('all is well again', isWhole, 30_000);
@@ -99,7 +99,7 @@ describe('single writers of a simulated cluster', function () {
     }
     deepEqual(wrongs, []);
     // Before the deadline nothing may come: the keepers of the dead peer let their pods live until then.
-    ok(Math.min(...tookMs) > 3_000, `took ${tookMs.join(', ')} ms`);
+    ok(Math.min(...tookMs) > 16_000, `took ${tookMs.join(', ')} ms`);
   });
 
   it('live on when their peer is cut off for a moment, and end in time when it stays so', async () => {
@@ -109,13 +109,13 @@ describe('single writers of a simulated cluster', function () {
     const others = cluster.members().flatMap((one) => (one === host ? [] : [one.name]));
     const before = live.get(name);
     cluster.network.partition([[host.name], others]);
-    await pass(2_000);
+    await pass(8_000);
     cluster.network.heal();
     await pass(10_000);
     equal(live.get(name)?.id, before?.id);
     cluster.network.partition([[host.name], others]);
-    await until('it has ended where it was', () => live.get(name) === undefined, 5_000);
-    await until('it runs elsewhere', () => live.has(name), 5_000);
+    await until('it has ended where it was', () => live.get(name) === undefined, 16_000);
+    await until('it runs elsewhere', () => live.has(name), 12_000);
     notEqual(live.get(name)?.machine, host.name);
     cluster.network.heal();
     await pass(10_000);
@@ -146,7 +146,7 @@ describe('single writers of a simulated cluster', function () {
           replace(cluster, name);
           await until(`a peer has come to ${step}`, () => struck() !== undefined, 60_000);
           // Longer than a lease lasts: the zone gives its writers to others.
-          await pass(8_000);
+          await pass(24_000);
           const victim = struck()!;
           cluster.resume(victim);
           cluster.start(victim);
@@ -170,7 +170,7 @@ describe('single writers of a simulated cluster', function () {
   it('are found out when engines forget their deadlines', async () => {
     const { cluster, live, wrongs, pass, machineOf } = await raise(1, true);
     cluster.crash(machineOf(names[0]!));
-    await pass(10_000);
+    await pass(25_000);
     equal(live.size, writerCount);
     ok(
       wrongs.some((what) => what.includes('lives twice')),

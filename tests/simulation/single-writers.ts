@@ -66,7 +66,9 @@ export function disturbWriters(cluster: Cluster, random: SeededRandom): () => vo
     if (member === undefined) return;
     const template = { metadata: { annotations: { version: `v${++version}` } } };
     const ordinal = random.integer(writerCount);
-    void (random.float() < 0.6
+    const isDeletion = random.float() < 0.6;
+    if (isDeletion) cluster.deletedByUser.add(`default/${writerSet}-${ordinal}`);
+    void (isDeletion
       ? call(cluster, member, {
           method: 'DELETE',
           path: `/api/v1/namespaces/default/pods/${writerSet}-${ordinal}`,

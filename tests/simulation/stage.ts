@@ -1,12 +1,10 @@
-// Three simulated peers that are up, for tests that let one thing happen at a time.
+// Simulated peers that are up, three by default, for tests that let one thing happen at a time.
 
 import { ok } from 'node:assert/strict';
 import { call } from './api-client.ts';
 import type { ApiCall } from './api-client.ts';
 import { createCluster } from './cluster.ts';
 import type { Cluster, ClusterOptions } from './cluster.ts';
-
-const SIZE = 3;
 
 export interface Stage {
   readonly cluster: Cluster;
@@ -20,10 +18,10 @@ export interface Stage {
 
 /** The namespace `default` is there. `prepare` sees the cluster before it starts. */
 export async function raiseStage(
-  options: Omit<ClusterOptions, 'size'>,
+  { size = 3, ...options }: Omit<ClusterOptions, 'size'> & { readonly size?: number },
   prepare: (cluster: Cluster) => void = () => undefined,
 ): Promise<Stage> {
-  const cluster = createCluster({ ...options, size: SIZE });
+  const cluster = createCluster({ ...options, size });
   const { simulation } = cluster;
   prepare(cluster);
   const until: Stage['until'] = async (what, holds, limitMs) => {
@@ -39,8 +37,8 @@ export async function raiseStage(
   };
   for (const member of cluster.members()) cluster.start(member);
   const nodes = (): number => cluster.up()[0]?.life.peer.objects.view.list('Node').length ?? 0;
-  const isWhole = (): boolean => cluster.up().length === SIZE;
-  await until('all are up', () => isWhole() && nodes() === SIZE, 30_000);
+  const isWhole = (): boolean => cluster.up().length === size;
+  await until('all are up', () => isWhole() && nodes() === size, 30_000);
   const namespace = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'default' } };
   await create('/api/v1/namespaces', namespace);
   return {

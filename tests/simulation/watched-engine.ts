@@ -54,4 +54,4 @@ const inTime = (
   words: readonly unknown[],
   lateMs: number,
 ): readonly unknown[] =>
-  name === 'setDeadline' && typeof words[1] === 'number' ? [words[0], words[1] - lateMs] : words;
+  name === 'setDeadline' && typeof words[1] === 'number' ? words.with(1, words[1] - lateMs) : words;

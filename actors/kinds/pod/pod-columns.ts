@@ -4,7 +4,7 @@ import type { ContainerState, ContainerStatus, Pod } from 'kubernetes-types/core
 import { findCondition, isConditionTrue } from '../meta/conditions.ts';
 import type { Column } from '../kind-definition.ts';
 import { parseTimestamp } from '../meta/meta.ts';
-import { isPodTerminal } from './pod-status.ts';
+import { isPodTerminal, isSuperseded } from './pod-status.ts';
 import { ageColumn, column, formatAge, nameColumn, wideColumn } from '../columns.ts';
 
 export const podColumns: readonly Column<'Pod'>[] = [
@@ -57,6 +57,7 @@ export function podStatusText(pod: Readonly<Pod>): string {
   const { status, metadata } = pod;
   if (metadata?.deletionTimestamp !== undefined && status?.reason === 'NodeLost') return 'Unknown';
   if (metadata?.deletionTimestamp !== undefined && !isPodTerminal(pod)) return 'Terminating';
+  if (isSuperseded(pod) && !isPodTerminal(pod)) return 'Superseded';
   const init = initText(pod);
   // After the init containers, the status comes from the main ones, unless these have none.
   const isInitialized = init === undefined || isConditionTrue(status?.conditions, 'Initialized');

@@ -13,9 +13,21 @@ export const isPodTerminal = ({ status }: Readonly<Pod>): boolean =>
 export const isPodTerminating = ({ metadata }: Readonly<Pod>): boolean =>
   metadata?.deletionTimestamp !== undefined;
 
-/** Whether it counts towards the replicas of its owner: it has not finished and is not being deleted. */
-export const isPodActive = (pod: Readonly<Pod>): boolean =>
+/** The reason of the Ready condition that the zone writes for the pods of a lost node. */
+export const NODE_NOT_READY = 'NodeNotReady';
+
+/** The condition of a pod on a silent node that is being replaced, but is kept in case the node returns. */
+export const SUPERSEDED = 'skein.dev/Superseded';
+
+export const isSuperseded = ({ status }: Readonly<Pod>): boolean =>
+  isConditionTrue(status?.conditions, SUPERSEDED);
+
+/** Whether it has not finished and is not being deleted. */
+export const isPodLive = (pod: Readonly<Pod>): boolean =>
   !isPodTerminal(pod) && !isPodTerminating(pod);
+
+/** Whether it counts towards the replicas of its owner. */
+export const isPodActive = (pod: Readonly<Pod>): boolean => isPodLive(pod) && !isSuperseded(pod);
 
 /** Whether it holds resources of its node: it is bound and has not finished. */
 export const isPodHolding = (pod: Readonly<Pod>): boolean =>

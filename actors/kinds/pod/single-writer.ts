@@ -42,13 +42,35 @@ export const FENCE_UNKNOWN = 'FenceUnknown';
 export const isUnfenced = ({ status }: Readonly<Pod>): boolean =>
   findCondition(status?.conditions, FENCED)?.status === 'False';
 
-/**
- * This key ends with the lease under which a node runs its single writers. While it is missing, none of them runs
- * there, because the peer gave each a deadline before the end of the lease.
- */
+/** The reason of `FENCED` for a pod that needs no deadline, because no other node has its volume. */
+export const LOCAL_VOLUME = 'LocalVolume';
+
+/** Whether the pod runs without a lease, and the zone knows it. */
+export const isExemptFromLease = ({ status }: Readonly<Pod>): boolean =>
+  findCondition(status?.conditions, FENCED)?.reason === LOCAL_VOLUME;
+
+/** The condition of an unfenced pod whose message is the id of the peer that runs it. */
+export const RUNS_ON_PEER = 'skein.dev/RunsOnPeer';
+
+/** Whether `peer` has only inherited the name of the pod's node: the pod may still run on the former machine. */
+export function runsOnFormerPeer({ status }: Readonly<Pod>, peer: string | undefined): boolean {
+  const holder = findCondition(status?.conditions, RUNS_ON_PEER)?.message;
+  return holder !== undefined && peer !== undefined && holder !== peer;
+}
+
+/** This key ends with the lease under which a node runs its single writers. */
 export const fenceKey = (node: string): string => `/skein/fences/${node}`;
 
-/** The value of that key. */
+/** This key ends with the longer lease that a peer obtains before a planned restart. */
+export const extensionKey = (node: string): string => `/skein/fence-extensions/${node}`;
+
+/**
+ * While all of these keys are missing, no fenced single writer runs on the node, because the peer gave each a deadline
+ * before the end of a lease.
+ */
+export const leaseKeys = (node: string): readonly string[] => [fenceKey(node), extensionKey(node)];
+
+/** The value of those keys. */
 export interface FenceHolder {
   /** The peer's id. After a restart the same peer may continue the lease; another peer with that name may not. */
   readonly peer: string;

@@ -23,6 +23,7 @@ import {
   flushEvents,
   INSPECT_MS,
   inspected,
+  restoreReadiness,
   written,
 } from './containers-reporting.ts';
 import { flushSoon, hasEnded, isHere, RETRY_LIMIT_MS } from './containers-state.ts';
@@ -83,6 +84,9 @@ export const containersActor: Actor<ContainersMessage, ContainersState, Containe
     const { self } = ctx;
     const stopWatching = [
       view.watch(['Pod'], (change) => self.tell({ type: 'pod-changed', change })),
+      view.watch(['Node'], ({ key }) => {
+        if (key.name === args.nodeName) self.tell({ type: 'node-changed' });
+      }),
       view.watch(AWAITED_KINDS, (change) => {
         if (change.object !== undefined) self.tell({ type: 'awaited-changed', change });
       }),
@@ -138,6 +142,8 @@ function handle(state: ContainersState, message: ContainersMessage, ctx: Doing):
       return opened(state, message.outcome, ctx);
     case 'pod-changed':
       return podChanged(state, message.change, ctx);
+    case 'node-changed':
+      return restoreReadiness(state, state.objects.view.podsOnNode(state.nodeName), ctx);
     case 'awaited-changed':
       return awaitedChanged(state, message.change);
     case 'room-awaited': {
@@ -231,7 +237,8 @@ function opened(
   state.isOpen = true;
   state.found = new Map([...outcome.value].filter(([uid]) => !state.pods.has(uid)));
   for (const pod of state.objects.view.podsOnNode(state.nodeName)) {
-    if (!state.pods.has(pod.metadata?.uid ?? '') && !isMirror(pod)) adopt(state, pod, ctx);
+    const uid = pod.metadata?.uid ?? '';
+    if (!state.pods.has(uid) && !isMirror(pod) && isHere(state, pod, uid)) adopt(state, pod, ctx);
   }
   readStatics(state, ctx);
   freeRoom(state, ctx);
@@ -328,6 +335,7 @@ function podChanged(state: ContainersState, change: ObjectChange, ctx: Doing): v
   if (object === undefined || uid === undefined || !isHere(state, object, uid)) return;
   const entry = state.pods.get(uid);
   if (entry === undefined) return adopt(state, object, ctx);
+  restoreReadiness(state, [object], ctx);
   entry.ref.tell({ type: 'pod-changed', pod: asGiven(object, entry.given) });
   resizePod(state, object, driverOf(state, object), ctx);
   if (object.metadata?.deletionTimestamp !== undefined) {

@@ -7,6 +7,8 @@ import { allocationKey, readAllocation, releaseTransaction } from '../../objects
 import { recordEvent } from '../../objects/event-recording.ts';
 import type { ObjectWrite } from '../../objects/objects.ts';
 import type { Stored } from '../../kinds/kinds.ts';
+import { findCondition } from '../../kinds/meta/conditions.ts';
+import { NODE_NOT_READY } from '../../kinds/pod/pod-status.ts';
 import type { WildcardListener } from './driver/container-driver.ts';
 import { leaveIfEnded } from './containers-departure.ts';
 import { flushSoon, isHere, retryMs } from './containers-state.ts';
@@ -53,6 +55,21 @@ export function flush(state: ContainersState, ctx: Doing): void {
       outcome,
     }),
   );
+}
+
+/** The zone marks the pods of a lost node as not ready. Once the node is back, it reports their real readiness again. */
+export function restoreReadiness(
+  state: ContainersState,
+  pods: readonly Stored<'Pod'>[],
+  ctx: Doing,
+): void {
+  const node = state.objects.view.get('Node', '', state.nodeName);
+  if (findCondition(node?.status?.conditions, 'Ready')?.status === 'Unknown') return;
+  for (const { metadata, status } of pods) {
+    if (findCondition(status?.conditions, 'Ready')?.reason !== NODE_NOT_READY) continue;
+    state.dirty.add(metadata?.uid ?? '');
+    flushSoon(ctx);
+  }
 }
 
 /** Undefined for a pod whose status this peer does not manage, or not any more. */

@@ -3,6 +3,7 @@
 import type { Store, StoreView } from '../../../consensus/index.ts';
 import type { ActorRef, Context, Result } from '../../../runtime/index.ts';
 import type { ObjectChange, Objects } from '../../objects/objects.ts';
+import { runsOnFormerPeer } from '../../kinds/pod/single-writer.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import type {
   ContainerDriver,
@@ -72,11 +73,14 @@ export type ContainersMessage =
       readonly names: readonly string[];
       readonly outcome: Result<Given>;
     }
+  | { readonly type: 'node-changed' }
   | { readonly type: 'inspect' }
   | { readonly type: 'inspected'; readonly outcome: Result<readonly WildcardListener[]> };
 
 export interface ContainersArgs {
   readonly nodeName: string;
+  /** The id of this peer. */
+  readonly peer?: string;
   readonly hostIP: string;
   /** HOST:PORT of this peer's API, for its pods; absent when they are not told. */
   readonly api?: string;
@@ -163,11 +167,13 @@ const FLUSH_MS = 20;
 
 /** Whether a pod in the store is this one and is bound here. */
 export function isHere(
-  { nodeName }: ContainersState,
+  { nodeName, peer }: ContainersState,
   pod: Stored<'Pod'> | undefined,
   uid: string,
 ): boolean {
-  return pod?.metadata?.uid === uid && pod.spec?.nodeName === nodeName;
+  return (
+    pod?.metadata?.uid === uid && pod.spec?.nodeName === nodeName && !runsOnFormerPeer(pod, peer)
+  );
 }
 
 /** Whether it was asked to end, and none of it runs any more. */

@@ -10,7 +10,7 @@ import type {
 import { kindDefinition } from '../../kinds/kind-table.ts';
 import { isCustom } from '../../kinds/kinds.ts';
 import type { KindId, KubernetesObject } from '../../kinds/kinds.ts';
-import { qosClassOf } from '../../kinds/pod/pod-status.ts';
+import { isSuperseded, qosClassOf } from '../../kinds/pod/pod-status.ts';
 import type { Quantity } from '../../kinds/values/quantity.ts';
 import { addQuantities, parseQuantity } from '../../kinds/values/quantity.ts';
 import { podAmounts } from './limit-range.ts';
@@ -54,6 +54,8 @@ export function mayUse(kind: KindId, name: string): boolean {
 }
 
 export function usageOf(kind: KindId, object: KubernetesObject): Usage {
+  // Its replacement must fit into the quota.
+  if (kind === 'Pod' && isSuperseded(object as Pod)) return new Map();
   const usage = new Map([[countName(kind), ONE]]);
   const plural = COUNTED_BY_PLURAL.get(kind);
   if (plural !== undefined) usage.set(plural, ONE);

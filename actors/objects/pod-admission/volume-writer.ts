@@ -1,6 +1,6 @@
 // Marks pods that write to a volume which other machines could write to, too, but must not: they never run twice.
 
-import type { Volume } from 'kubernetes-types/core/v1.d.ts';
+import type { Pod, Volume } from 'kubernetes-types/core/v1.d.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { SINGLE_WRITER } from '../../kinds/pod/single-writer.ts';
 import { isReplicated } from '../storage/replicated-volumes.ts';
@@ -14,7 +14,7 @@ const isElsewhere = (volume: Stored<'PersistentVolume'>): boolean =>
 
 /** Volumes that a pod makes for itself are nobody else's. */
 function isSingle(
-  { view }: Admitting,
+  view: Admitting['view'],
   namespace: string,
   { persistentVolumeClaim, iscsi }: Volume,
 ): boolean {
@@ -33,12 +33,14 @@ function isSingle(
     .some((one) => storageClassOf(one) === className && isElsewhere(one));
 }
 
+/** Whether the pod writes to a volume for one node at a time, which other nodes can take over. */
+export const writesToMovableVolume = (view: Admitting['view'], pod: Readonly<Pod>): boolean =>
+  (pod.spec?.volumes ?? []).some((one) => isSingle(view, pod.metadata?.namespace ?? '', one));
+
 /** What the pod itself says stays. */
-export const withWriterMark: Admission = (pod, admitting) => {
-  const { namespace = '', annotations } = pod.metadata ?? {};
-  if (annotations?.[SINGLE_WRITER] !== undefined) return pod;
-  const isWriter = (pod.spec?.volumes ?? []).some((one) => isSingle(admitting, namespace, one));
-  if (!isWriter) return pod;
+export const withWriterMark: Admission = (pod, { view }) => {
+  const { annotations } = pod.metadata ?? {};
+  if (annotations?.[SINGLE_WRITER] !== undefined || !writesToMovableVolume(view, pod)) return pod;
   return {
     ...pod,
     metadata: { ...pod.metadata, annotations: { ...annotations, [SINGLE_WRITER]: 'true' } },

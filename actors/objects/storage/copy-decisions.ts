@@ -10,7 +10,8 @@ import type { StoreView } from '../../../consensus/index.ts';
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
 import { isNodeReady } from '../../kinds/core/node-status.ts';
-import { fenceKey } from '../../kinds/pod/single-writer.ts';
+import { leaseKeys } from '../../kinds/pod/single-writer.ts';
+import { OUT_OF_SERVICE } from './volume-holders.ts';
 import type { ObjectView } from '../objects.ts';
 import type { RecordRule } from '../proposed-writes.ts';
 import { COPIES_PREFIX, decodeCopies, encodeCopies } from './volume-copies.ts';
@@ -135,7 +136,9 @@ export const lostIn =
   (view: Pick<ObjectView, 'get'>, records: Pick<StoreView, 'get'>): IsLost =>
   (name) => {
     const node = view.get('Node', '', name);
-    return (node === undefined || !isNodeReady(node)) && records.get(fenceKey(name)) === undefined;
+    if (node !== undefined && isNodeReady(node)) return false;
+    const isOff = (node?.spec?.taints ?? []).some(({ key }) => key === OUT_OF_SERVICE);
+    return isOff || leaseKeys(name).every((key) => records.get(key) === undefined);
   };
 
 /** The duty that makes copies, and puts them elsewhere. */

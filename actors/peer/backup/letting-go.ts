@@ -13,8 +13,8 @@ import type { KindName, KubernetesObject } from '../../kinds/kinds.ts';
 import { controllerOf, timestamp } from '../../kinds/meta/meta.ts';
 import { withCondition } from '../../kinds/meta/conditions.ts';
 import { isMirror } from '../../kinds/pod/mirror-pod.ts';
-import { isPodActive } from '../../kinds/pod/pod-status.ts';
-import { fenceKey } from '../../kinds/pod/single-writer.ts';
+import { isPodLive } from '../../kinds/pod/pod-status.ts';
+import { leaseKeys } from '../../kinds/pod/single-writer.ts';
 import { podRangeKey } from '../../node/containers/node-status/pod-range.ts';
 import { allocationKey } from '../../objects/allocation.ts';
 import { nodeRangeKey } from '../../objects/network/node-ranges.ts';
@@ -40,7 +40,7 @@ const OF_MACHINES: readonly string[] = [
   nameKey(''),
   authorityPrefix,
   allocationKey(''),
-  fenceKey(''),
+  ...leaseKeys(''),
   podRangeKey(''),
   COPIES_PREFIX,
   nodeRangeKey(''),
@@ -96,7 +96,7 @@ function withoutNode(kv: KeyValue, nowMs: number): readonly Operation[] {
   const pod = parseObject(kv) as Pod;
   if ((pod.spec?.nodeName ?? '') === '') return [];
   const isAlone = controllerOf(pod) === undefined && !isMirror(pod);
-  if (isAlone && isPodActive(pod)) return [put('Pod', kv, waiting(pod))];
+  if (isAlone && isPodLive(pod)) return [put('Pod', kv, waiting(pod))];
   const write = deletionOf('Pod', isMirror(pod) ? pod : disrupted(pod, nowMs), nowMs);
   if (write.type === 'delete' || isMirror(pod)) return [{ type: 'delete', key: kv.key }];
   return [put('Pod', kv, write.object)];
@@ -115,7 +115,7 @@ function waiting(pod: Pod): Pod {
 
 /** A pod that a finalizer keeps has ended as one whose node is gone. */
 function disrupted(pod: Pod, nowMs: number): Pod {
-  if (!isPodActive(pod)) return pod;
+  if (!isPodLive(pod)) return pod;
   const condition = {
     type: 'DisruptionTarget',
     status: 'True',

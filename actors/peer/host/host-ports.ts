@@ -33,6 +33,8 @@ import {
 import type { HostDrivers } from './host-drivers.ts';
 import type { HostOptions } from './host-options.ts';
 import type { MachineSurvey } from '../../node/doctor/machine-survey.ts';
+import { probeKernelByTcp } from '../../zone/replication/node-lifecycle/tcp-kernel-probe.ts';
+import { isShuttingDown } from './system-shutdown.ts';
 import type { Prepared } from './host-preparation.ts';
 import { hostMetrics } from './host-metrics.ts';
 import { hostPodNetwork } from './host-pod-network.ts';
@@ -86,6 +88,7 @@ export function machinePorts({
     mesh: {
       signer: createPeerSigner(identity),
       addressBook: createFileAddressBook(places.addressBook, options.log),
+      probeKernel: probeKernelByTcp,
       timing: MESH_TIMINGS[options.network ?? 'lan'],
       ...(options.join !== undefined && {
         findMember: () =>
@@ -115,6 +118,7 @@ export function machinePorts({
       description: readMachine(dataDirectory),
       platform: machinePlatform(),
       sinceBootMs,
+      isShuttingDown,
       measureLoad: createLoadMeter(),
       measureProcess,
       createReader: ({ images }) => createMachineStateReader(dataDirectory, images),

@@ -22,6 +22,7 @@ import { bearerTokens, joinTokens } from './skein-tokens.ts';
 import type { TokenPorts } from './skein-tokens.ts';
 import type { Behalf } from '../../objects/behalf.ts';
 import type { Objects } from '../../objects/objects.ts';
+import { evictionPolicies } from './skein-eviction-policy.ts';
 import { images } from './skein-images.ts';
 import { imageSettingsResource } from './skein-image-settings.ts';
 import { loadedImagesResource } from './skein-loaded-images.ts';
@@ -73,6 +74,7 @@ export function skeinResources(parts: ResourceParts, ports: ResourcePorts): Extr
     images(parts),
     loadedImagesResource(parts),
     rebalances({ ...parts, clock: ports.clock }),
+    evictionPolicies(parts.store),
     joinTokens(ports),
     bearerTokens(ports),
     authorityRotations(ports),

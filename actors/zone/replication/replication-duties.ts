@@ -73,7 +73,7 @@ export function replicationDuties(
     flowSchemaController,
     policyController,
     idleFieldNotes,
-    evictionController(store.view),
+    evictionController(store),
     ownerCollector,
     namespaceCollector,
     definitionController,

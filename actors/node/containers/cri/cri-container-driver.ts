@@ -23,7 +23,7 @@ import { createEngineStreams } from './engine-streams.ts';
 import { createEngineTable } from './engine-table.ts';
 import { createImageViews } from './image-views.ts';
 import { keepLogsShort } from './log-rotation.ts';
-import { createPodContainers, idsOf, notHere } from './pod-containers.ts';
+import { createPodContainers, fencedStopOf, idsOf, notHere } from './pod-containers.ts';
 import { createPodFences } from './pod-fences.ts';
 import { createPodGroups } from './pod-groups.ts';
 import { createPodSandboxes } from './pod-sandboxes.ts';
@@ -150,11 +150,12 @@ export function createCriContainerDriver(options: CriDriverOptions): ContainerDr
     },
     // Each pod has a network of its own, so it may listen on all addresses.
     wildcardListeners: () => Promise.resolve([]),
-    setDeadline: async (uid, remainingMs) => {
+    setDeadline: async (uid, remainingMs, stop) => {
       const held = table.sandboxes.of(uid).at(-1);
       if (held === undefined) return notHere(`pod ${uid}`);
       const isHere = (): Promise<boolean> => groups.isHere(held.sandbox.config.cgroupParent);
-      const set = await fences.set(uid, remainingMs, idsOf(part, uid), isHere);
+      const graceful = stop && fencedStopOf(part, uid, stop, options.socket);
+      const set = await fences.set(uid, remainingMs, { ...idsOf(part, uid), graceful }, isHere);
       if (set.ok || set.error.code !== 'unsupported') return set;
       // If no processes are visible, either they are hidden from this peer or the sandbox has just ended. So that is
       // checked first.

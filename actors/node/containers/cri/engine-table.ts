@@ -6,6 +6,7 @@
 import { createSingleFlight, ok } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import type { ContainerStatus } from '../driver/container-driver.ts';
+import { exitAtDeadline } from '../driver/graceful-stop.ts';
 import { isTerminal } from './container-request.ts';
 import { askToStop } from './container-stop.ts';
 import type { CriClient } from './cri-client.ts';
@@ -46,7 +47,7 @@ export interface EngineTableOptions {
   readonly owner: string;
   /** The address of pods that share the machine's network. */
   readonly nodeAddress: string;
-  readonly fences: Pick<PodFences, 'didKill'>;
+  readonly fences: Pick<PodFences, 'didStop'>;
   readonly groups: Pick<PodGroups, 'ranOutOfMemory'>;
 }
 
@@ -67,11 +68,10 @@ export function createEngineTable(options: EngineTableOptions): EngineTable {
   /** The engine may report only that the container was killed. */
   const explain = async (status: ContainerStatus): Promise<ContainerStatus> => {
     const { exit, podUid } = status;
-    if (exit?.signal !== SIGKILL) return status;
-    if (fences.didKill(podUid, exit.finishedAtMs)) {
-      const message = 'killed at the deadline of its lease';
-      return { ...status, exit: { ...exit, reason: 'DeadlineExceeded', message } };
+    if (exit !== undefined && fences.didStop(podUid, exit)) {
+      return { ...status, exit: exitAtDeadline(exit) };
     }
+    if (exit?.signal !== SIGKILL) return status;
     const group = sandboxes.of(podUid).at(-1)?.sandbox.config.cgroupParent;
     // Called for every exit, so that an earlier kill is not taken as the reason for the next one.
     const ranOut = await groups.ranOutOfMemory(group);

@@ -18,6 +18,8 @@ import type { EnginePart } from './engine-part.ts';
 import type { HeldContainer } from './engine-table.ts';
 import { withImagesMounted } from './image-mounts.ts';
 import { givesDevices } from './pod-demands.ts';
+import type { GracefulStop } from '../driver/graceful-stop.ts';
+import type { FencedStop } from './fence/fence-files.ts';
 import type { PodIds } from './pod-fences.ts';
 import { podLogDirectory, sandboxConfig } from './sandbox-config.ts';
 
@@ -168,6 +170,22 @@ export const idsOf = ({ table }: EnginePart, podUid: string): PodIds => ({
     .filter(({ status }) => status.podUid === podUid)
     .map(({ status }) => status.id),
 });
+
+/** The graceful stop for the fence process, which knows containers by their ids. */
+export function fencedStopOf(
+  { table }: EnginePart,
+  podUid: string,
+  { withinMs, hooks }: GracefulStop,
+  socket: string,
+): FencedStop {
+  const byId = table.containers().flatMap(({ status }) => {
+    const isHooked = status.podUid === podUid && Object.hasOwn(hooks, status.name);
+    return isHooked && status.state === 'running'
+      ? [[status.id, hooks[status.name]!] as const]
+      : [];
+  });
+  return { withinMs, socket, hooks: Object.fromEntries(byId) };
+}
 
 export const notHere = (what: string): Result<never> =>
   failed(new SkeinError('not-found', `${what} is not here`));

@@ -4,6 +4,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { failed, ok, packageProgram, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
+import type { ContainerExit } from '../driver/container-driver.ts';
 import { sinceBootMs } from '../keeper/deadline.ts';
 import { launchDetached } from '../keeper/detached-program.ts';
 import type { ProcessIdentity } from '../keeper/keeper-protocol.ts';
@@ -16,6 +17,7 @@ import {
   liftFence,
   readFencedPod,
   readFired,
+  stopsAtMs,
   writeFencedPod,
 } from './fence/fence-files.ts';
 import type { FencedPod } from './fence/fence-files.ts';
@@ -24,6 +26,7 @@ import { containedProcesses, seesAllProcesses } from './fence/pod-processes.ts';
 const PROGRAM = 'dist/program/fence.js';
 /** A container that was killed within this time after the fence acted counts as killed by it. */
 const KILLING_MS = 10_000;
+const SIGKILL = 9;
 
 /** The ids in the names of the control groups of a pod's processes. */
 export type PodIds = Pick<FencedPod, 'containerIds' | 'sandboxIds'>;
@@ -36,17 +39,17 @@ export interface PodFences {
   readonly set: (
     uid: string,
     remainingMs: number | undefined,
-    ids: PodIds,
+    ids: PodIds & Pick<FencedPod, 'graceful'>,
     isHere: () => Promise<boolean>,
   ) => Promise<Result<void>>;
   /**
-   * Call this around each start of a container, so that the fence process knows it in advance. Fails once the deadline
-   * has passed.
+   * Call this around each start of a container, so that the fence process knows it in advance. Fails once the
+   * graceful stop before the deadline has begun.
    */
   readonly starting: (uid: string, ids: PodIds) => Result<void>;
   readonly started: (uid: string) => void;
-  /** Whether the fence killed a container that ended at that time. */
-  readonly didKill: (uid: string, finishedAtMs: number) => boolean;
+  /** Whether the fence stopped the container with this exit. */
+  readonly didStop: (uid: string, exit: ContainerExit) => boolean;
   readonly forget: (uid: string) => void;
 }
 
@@ -90,7 +93,7 @@ export function createPodFences(directory: string): PodFences {
     starting: (uid, ids) => {
       const known = readFencedPod(directory, uid);
       if (known === undefined) return ok(undefined);
-      if (known.untilMs <= sinceBootMs()) {
+      if (stopsAtMs(known) <= sinceBootMs()) {
         const why = `the deadline of pod ${uid} has passed: nothing of it may start`;
         return failed(new SkeinError('unavailable', why));
       }
@@ -105,10 +108,11 @@ export function createPodFences(directory: string): PodFences {
       else starts.delete(uid);
       if (known !== undefined) writeFencedPod(directory, uid, { ...known, isStarting: left > 0 });
     },
-    didKill: (uid, finishedAtMs) => {
+    didStop: (uid, { startedAtMs, finishedAtMs, signal }) => {
       const firedAtMs = readFired(directory, uid);
-      if (firedAtMs === undefined) return false;
-      return finishedAtMs >= firedAtMs && finishedAtMs < firedAtMs + KILLING_MS;
+      if (firedAtMs === undefined || finishedAtMs < firedAtMs) return false;
+      const wasStartedLate = signal === SIGKILL && finishedAtMs < firedAtMs + KILLING_MS;
+      return startedAtMs <= firedAtMs || wasStartedLate;
     },
     forget: (uid) => {
       liftFence(directory, uid);

@@ -8,6 +8,7 @@ import type { ExecOptions, ExecSession } from '../../../objects/pod-streams.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import type { ContainerConfig, ContainerResources } from './container-config.ts';
 import type { ImageStore } from '../../../objects/images/image-store.ts';
+import type { GracefulStop } from './graceful-stop.ts';
 import type { PodConfig, PodPort } from './pod-config.ts';
 
 /**
@@ -196,11 +197,15 @@ export interface ContainerDriver {
   readonly diskUsage?: (podUid: string) => Promise<number>;
   readonly wildcardListeners: () => Promise<readonly WildcardListener[]>;
   /**
-   * Kills the pod after this time, even if this peer is down; time during suspension counts. After that,
-   * `startContainer` fails until another deadline is set. Undefined removes the deadline. Must fail with `unsupported`
-   * unless something surely kills the pod.
+   * Kills the pod after this time, even if this peer is down; time during suspension counts. From the beginning of
+   * `graceful` on, `startContainer` fails until another deadline is set. Undefined removes the deadline. Must fail with
+   * `unsupported` unless something surely kills the pod.
    */
-  readonly setDeadline: (uid: string, remainingMs: number | undefined) => Promise<Result<void>>;
+  readonly setDeadline: (
+    uid: string,
+    remainingMs: number | undefined,
+    graceful?: GracefulStop,
+  ) => Promise<Result<void>>;
   /** Disconnects from all pods without ending them. */
   readonly close: () => Promise<void>;
 }

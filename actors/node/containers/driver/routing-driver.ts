@@ -76,7 +76,7 @@ export function createRoutingDriver(
     },
     wildcardListeners: async () =>
       (await Promise.all([processes.wildcardListeners(), engine.wildcardListeners()])).flat(),
-    setDeadline: (uid, remainingMs) => owner((driver) => driver.setDeadline(uid, remainingMs)),
+    setDeadline: (...deadline) => owner((driver) => driver.setDeadline(...deadline)),
     close: async () => {
       await Promise.all([processes.close(), engine.close()]);
     },

@@ -1,52 +1,54 @@
-// Keeps the lease of this node's single writers, and tells the engine the deadline at which they must be killed.
+// Keeps the lease of this node's single writers, and tells the engine the deadline at which they must be dead.
 //
-//   no single writer here --one is bound--> asking --granted--> holding --renewed every second--> holding
-//                                             ^                     | no quorum for too long: the engine kills the pods
-//                                             +---------------------+
+//   no writer needs it --one is bound--> asking --granted--> holding --renewed every second--> holding
+//                                          ^                    | no quorum for too long: the engine stops the pods
+//                                          +--------------------+
 
-import type { Lease } from '../../../../consensus/index.ts';
+import { speaks } from '../../../../consensus/index.ts';
 import { failed, ok, SkeinError, unreachable } from '../../../../runtime/index.ts';
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
-import { withCondition } from '../../../kinds/meta/conditions.ts';
-import { timestamp } from '../../../kinds/meta/meta.ts';
-import type { Objects } from '../../../objects/objects.ts';
-import type { Stored } from '../../../kinds/kinds.ts';
-import { FENCED, isMarkedSingleWriter, isUnfenced } from '../../../kinds/pod/single-writer.ts';
-import type { ContainerDriver } from '../driver/container-driver.ts';
-import { ASK_MS, MARGIN_MS, RENEW_EVERY_MS, takeLease } from './writer-lease.ts';
-import type { LeaseSource } from './writer-lease.ts';
-
-export interface FenceArgs extends LeaseSource {
-  readonly objects: Objects;
-  readonly driver: Pick<ContainerDriver, 'setDeadline'>;
-  /** Milliseconds on a clock that continues during suspension; only differences have a meaning. */
-  readonly sinceBootMs: () => number;
-}
+import { extensionKey, fenceKey, isUnfenced, leaseKeys } from '../../../kinds/pod/single-writer.ts';
+import { evictionPolicy } from '../../../objects/eviction-policy.ts';
+import {
+  commitUnfenced,
+  leasedWriters,
+  liftDeadline,
+  needsNoLease,
+  setDeadline,
+  uidOf,
+  writersHere,
+} from './writer-deadlines.ts';
+import type { FenceArgs } from './writer-deadlines.ts';
+import {
+  heldLease,
+  ownLeaseId,
+  putLease,
+  RENEW_INTERVAL_MS,
+  renewalTimeoutMs,
+  takeLease,
+} from './writer-lease.ts';
+import type { HeldLease } from './writer-lease.ts';
 
 export type FenceMessage =
   | { readonly type: 'look' }
   /** A container of this pod is about to start; `settle` is called when it may. */
   | { readonly type: 'guard'; readonly uid: string; readonly settle: Settle }
-  | {
-      readonly type: 'answered';
-      readonly askedAtMs: number;
-      readonly outcome: Result<Lease>;
-    }
+  /** The peer stops: the actor sets no more deadlines and lets nothing start. */
+  | { readonly type: 'retire'; readonly settle: (held: HeldLease | undefined) => void }
+  | { readonly type: 'answered'; readonly outcome: Result<HeldLease> }
+  | { readonly type: 'caught-up'; readonly outcome: Result<unknown> }
   | { readonly type: 'armed'; readonly uid: string; readonly outcome: Result<unknown> };
 
 type Settle = (guarded: Result<void>) => void;
 
-interface Held {
-  readonly id: number;
-  /** By `sinceBootMs`: when the pods must be dead unless the lease is renewed. */
-  readonly untilMs: number;
-}
-
 interface FenceState {
   readonly args: FenceArgs;
-  readonly held: Held | undefined;
+  readonly held: HeldLease | undefined;
   readonly isAsking: boolean;
-  /** Starts that wait for the lease; at most one for each container here. */
+  /** Whether this run of the peer has had a current view. Before that, the zone may have released a pod unnoticed. */
+  readonly hasCaughtUp: boolean;
+  readonly isRetired: boolean;
+  /** Starts that wait for the zone; at most one for each container here. */
   readonly waiting: readonly {
     readonly uid: string;
     readonly settle: Settle;
@@ -58,14 +60,13 @@ type Doing = Context<FenceMessage>;
 
 const RETRY_MS = 250;
 /** If the zone does not answer, a start fails after this time and is tried again. */
-const PATIENCE_MS = 10_000;
-/** The most time that may pass until the engine reads the clock itself. */
-const SLACK_MS = 50;
+const START_TIMEOUT_MS = 10_000;
 
 export const fenceActor: Actor<FenceMessage, FenceState, FenceArgs> = {
   start: (args, ctx) => {
     ctx.self.tell({ type: 'look' });
-    return { args, held: undefined, isAsking: false, waiting: [] };
+    const flags = { isAsking: false, hasCaughtUp: false, isRetired: false };
+    return { args, held: undefined, ...flags, waiting: [] };
   },
   receive: (state, message, ctx) => {
     switch (message.type) {
@@ -73,18 +74,20 @@ export const fenceActor: Actor<FenceMessage, FenceState, FenceArgs> = {
         return look(state, ctx);
       case 'guard': {
         const { uid, settle } = message;
-        if (isHeld(state)) {
-          guard(state, uid, settle, ctx);
-          return state;
-        }
         const waiting = [...state.waiting, { uid, settle, sinceMs: ctx.clock.monotonicMs() }];
-        return look({ ...state, waiting }, ctx);
+        const next = admitStarts({ ...state, waiting }, ctx);
+        return next.waiting.length === 0 ? next : look(next, ctx);
       }
+      case 'retire':
+        message.settle(state.held);
+        return { ...state, isRetired: true };
       case 'answered':
-        return answered(state, message, ctx);
+        return answered({ ...state, isAsking: false }, message.outcome, ctx);
+      case 'caught-up':
+        return message.outcome.ok ? admitStarts({ ...state, hasCaughtUp: true }, ctx) : state;
       case 'armed': {
         const { uid, outcome } = message;
-        if (!outcome.ok && outcome.error.code !== 'not-found') {
+        if (!outcome.ok && !['not-found', 'conflict'].includes(outcome.error.code)) {
           ctx.log.warn('a single writer has no new deadline: it may end at its last one', {
             pod: uid,
             why: outcome.error.message,
@@ -97,34 +100,65 @@ export const fenceActor: Actor<FenceMessage, FenceState, FenceArgs> = {
     }
   },
   stopped: ({ waiting }) => {
-    const why = new SkeinError('unavailable', 'the keeper of the lease is starting anew');
+    const why = new SkeinError('unavailable', 'the holder of the lease is restarting');
     for (const { settle } of waiting) settle(failed(why));
   },
 };
 
-const isHeld = ({ held, args }: FenceState): boolean =>
-  held !== undefined && args.sinceBootMs() < held.untilMs;
-
-const writersHere = ({ args }: FenceState): readonly Stored<'Pod'>[] =>
-  args.objects.view.podsOnNode(args.node).filter(isMarkedSingleWriter);
-
-/** Requests or renews the lease, while a pod needs it. */
+/** Lifts the deadlines of local writers, and requests or renews the lease while another writer needs it. */
 function look(state: FenceState, ctx: Doing): FenceState {
-  ctx.after('look', RENEW_EVERY_MS, { type: 'look' });
-  const next = { ...state, waiting: patient(state, ctx) };
-  if (state.isAsking || (next.waiting.length === 0 && writersHere(state).length === 0)) return next;
+  if (state.isRetired) return state;
+  ctx.after('look', RENEW_INTERVAL_MS, { type: 'look' });
   const { args, held } = state;
-  const askedAtMs = args.sinceBootMs();
+  const next = { ...state, waiting: withoutTimedOut(state, ctx) };
+  const local = writersHere(args).filter((pod) => needsNoLease(args, pod));
+  if (local.length > 0 && !state.hasCaughtUp) {
+    ctx.run(
+      () => args.store.barrier(RENEW_INTERVAL_MS),
+      (outcome) => ({ type: 'caught-up', outcome }),
+    );
+  }
+  for (const pod of local) {
+    ctx.run(
+      () => liftDeadline(args, pod, ctx.clock.wallMs()),
+      (outcome) => ({ type: 'armed', uid: uidOf(pod), outcome }),
+    );
+  }
+  const isNeeded =
+    next.waiting.some(({ uid }) => !isLocalWriter(args, uid)) ||
+    leasedWriters(args).some((pod) => held !== undefined || !needsNoLease(args, pod));
+  if (state.isAsking || !isNeeded) return next;
   ctx.run(
-    () => (held === undefined ? takeLease(args) : args.store.keepLease(held.id, ASK_MS)),
-    (outcome) => ({ type: 'answered', askedAtMs, outcome }),
+    () => requestLease(args, held),
+    (outcome) => ({ type: 'answered', outcome }),
   );
   return { ...next, isAsking: true };
 }
 
+async function requestLease(
+  args: FenceArgs,
+  held: HeldLease | undefined,
+): Promise<Result<HeldLease>> {
+  const { store, node } = args;
+  const askedAtMs = args.sinceBootMs();
+  const ttlMs = evictionPolicy(store.view).writerLeaseSeconds * 1_000;
+  if (held === undefined) {
+    const taken = await takeLease(args, ttlMs);
+    return taken.ok ? ok(heldLease(taken.value, fenceKey(node), askedAtMs)) : taken;
+  }
+  // After a change of the policy, a new lease goes under the free key, and the old one is left to expire.
+  const freeKey = leaseKeys(node).find((key) => store.view.get(key) === undefined);
+  if (held.ttlMs !== ttlMs && freeKey !== undefined && speaks(store.view, 'lease-extensions')) {
+    const put = await putLease(args, freeKey, ttlMs, 0);
+    if (put.ok) return ok(heldLease(put.value, freeKey, askedAtMs));
+  }
+  const kept = await store.keepLease(held.id, renewalTimeoutMs(held.ttlMs));
+  return kept.ok ? ok(heldLease(kept.value, held.key, askedAtMs)) : kept;
+}
+
 /** The starts that continue to wait; the others are refused with the reason. */
-function patient({ waiting }: FenceState, ctx: Doing): FenceState['waiting'] {
-  const sinceMs = ctx.clock.monotonicMs() - PATIENCE_MS;
+function withoutTimedOut({ waiting }: FenceState, ctx: Doing): FenceState['waiting'] {
+  const sinceMs = ctx.clock.monotonicMs() - START_TIMEOUT_MS;
   const sentence =
     'it is a single writer, and the zone has not confirmed that this node may run it: it needs a quorum';
   for (const each of waiting) {
@@ -133,86 +167,104 @@ function patient({ waiting }: FenceState, ctx: Doing): FenceState['waiting'] {
   return waiting.filter((each) => each.sinceMs > sinceMs);
 }
 
-function answered(
-  state: FenceState,
-  { askedAtMs, outcome }: Extract<FenceMessage, { type: 'answered' }>,
-  ctx: Doing,
-): FenceState {
+function answered(state: FenceState, outcome: Result<HeldLease>, ctx: Doing): FenceState {
+  if (state.isRetired) return state;
   if (!outcome.ok) {
     ctx.after('look', RETRY_MS, { type: 'look' });
-    const hasEnded = state.held !== undefined && outcome.error.code === 'not-found';
-    return { ...state, isAsking: false, held: hasEnded ? undefined : state.held };
+    return outcome.error.code === 'not-found' ? { ...state, held: undefined } : state;
   }
-  // The leader started the term after the request was sent. Counting from that earlier moment means that the pods
-  // always end in time.
-  const held = { id: outcome.value.id, untilMs: askedAtMs + outcome.value.ttlMs - MARGIN_MS };
-  const next: FenceState = { ...state, isAsking: false, held };
+  const { args } = state;
+  const held = outcome.value;
+  const next: FenceState = { ...state, held };
   if (!isHeld(next)) {
     ctx.self.tell({ type: 'look' });
     return next;
   }
-  for (const { metadata } of writersHere(next)) {
-    const uid = metadata?.uid ?? '';
+  const writers = leasedWriters(args);
+  const armed = writers.map((pod) => setDeadline(args, held, pod));
+  writers.forEach((pod, at) =>
     ctx.run(
-      () => arm(next.args, held, uid),
-      (armed) => ({ type: 'armed', uid, outcome: armed }),
+      () => armed[at]!,
+      (result) => ({ type: 'armed', uid: uidOf(pod), outcome: result }),
+    ),
+  );
+  const extension = held.key === fenceKey(args.node) && ownLeaseId(args, extensionKey(args.node));
+  if (typeof extension === 'number') {
+    ctx.run(
+      () => revokeOnceArmed(args, extension, armed),
+      (result) => ({ type: 'armed', uid: '', outcome: result }),
     );
   }
-  for (const { uid, settle } of next.waiting) guard(next, uid, settle, ctx);
-  return { ...next, waiting: [] };
+  return admitStarts(next, ctx);
 }
 
-/** Lets a pod start once it is certain to be killed at its deadline, or once the zone knows that it is not. */
-function guard({ args, held }: FenceState, uid: string, settle: Settle, ctx: Doing): void {
-  ctx.run(
-    async () => {
-      const guarded = await mayStart(args, held!, uid, ctx.clock.wallMs());
-      settle(guarded);
-      return guarded;
-    },
-    (outcome) => ({ type: 'armed', uid, outcome }),
-  );
+/** Ends the lease of a restart as soon as no deadline relies on it, so that a failover is fast again. */
+async function revokeOnceArmed(
+  { store }: FenceArgs,
+  extension: number,
+  armed: readonly Promise<Result<void>>[],
+): Promise<Result<void>> {
+  const results = await Promise.all(armed);
+  if (results.length > 0 && results.every((one) => one.ok)) await store.revokeLease(extension);
+  return ok(undefined);
 }
 
+/** Nothing starts once the graceful stop may have begun. */
+const isHeld = ({ held, args }: FenceState): boolean =>
+  held !== undefined && args.sinceBootMs() < held.killAtMs - held.stopWithinMs;
+
+function isLocalWriter(args: FenceArgs, uid: string): boolean {
+  const pod = args.objects.view.getByUid('Pod', uid);
+  return pod !== undefined && needsNoLease(args, pod);
+}
+
+/** Goes on with the starts for which the zone has confirmed enough. */
+function admitStarts(state: FenceState, ctx: Doing): FenceState {
+  const { args, held, hasCaughtUp, isRetired } = state;
+  const waiting = state.waiting.filter(({ uid, settle }) => {
+    const isLocal = isLocalWriter(args, uid);
+    if (isRetired || !(isLocal ? hasCaughtUp : isHeld(state))) return true;
+    const guarded = mayStart(args, isLocal ? undefined : held, uid, ctx.clock.wallMs());
+    ctx.run(
+      async () => {
+        settle(await guarded);
+        return guarded;
+      },
+      (outcome) => ({ type: 'armed', uid, outcome }),
+    );
+    return false;
+  });
+  return { ...state, waiting };
+}
+
+/**
+ * Lets a pod start once it is certain to be killed at its deadline, or once the zone knows that it is not. `held` is
+ * undefined for a pod that needs no lease.
+ */
 async function mayStart(
   args: FenceArgs,
-  held: Held,
+  held: HeldLease | undefined,
   uid: string,
   nowMs: number,
 ): Promise<Result<void>> {
-  // With the lease, this peer has received all earlier decisions of the zone.
   const pod = args.objects.view.getByUid('Pod', uid);
   const isOurs = pod?.spec?.nodeName === args.node && pod.metadata?.deletionTimestamp === undefined;
   if (!isOurs) {
     const sentence = `the zone has given pod ${uid} up on node ${args.node}: nothing of it starts`;
     return failed(new SkeinError('not-found', sentence));
   }
-  const armed = await arm(args, held, uid);
+  if (held === undefined) {
+    const lifted = await liftDeadline(args, pod, nowMs);
+    // Another write of the pod's status came first, perhaps of the same condition.
+    const isOutdated = !lifted.ok && lifted.error.code === 'conflict';
+    const hasNewer =
+      args.objects.view.getByUid('Pod', uid)?.metadata?.resourceVersion !==
+      pod.metadata?.resourceVersion;
+    return isOutdated && hasNewer ? mayStart(args, held, uid, nowMs) : lifted;
+  }
+  const armed = await setDeadline(args, held, pod);
   if (armed.ok || armed.error.code !== 'unsupported') return armed;
   if (isUnfenced(pod)) return ok(undefined);
-  const condition = {
-    type: FENCED,
-    status: 'False',
-    reason: 'EngineHasNoFence',
-    message: `${armed.error.message}: if node ${args.node} is lost, it is not replaced until somebody deletes it by force`,
-  };
-  const conditions = [...withCondition(pod.status?.conditions, condition, timestamp(nowMs))];
-  const object = { ...pod, status: { ...pod.status, conditions } };
-  const written = await args.objects.write([{ type: 'update', kind: 'Pod', object }]);
-  return written.ok ? ok(undefined) : written;
-}
-
-/**
- * Passes the remaining time of the lease to the engine, even if nothing is left. If this process was paused in
- * between, the engine got too much time, so the call is repeated.
- */
-async function arm(args: FenceArgs, held: Held, uid: string): Promise<Result<void>> {
-  for (;;) {
-    const nowMs = args.sinceBootMs();
-    const leftMs = held.untilMs - nowMs;
-    const set = args.driver.setDeadline(uid, Math.max(0, leftMs));
-    if (args.sinceBootMs() - nowMs > SLACK_MS) continue;
-    if (leftMs > 0) return set;
-    return failed(new SkeinError('unavailable', 'the lease was renewed too late'));
-  }
+  const why = { reason: 'EngineHasNoFence', cause: armed.error.message };
+  return commitUnfenced(args, pod, why, nowMs);
 }

@@ -1,41 +1,73 @@
-// The lease in the zone's log that lets a node run single-writer pods: one lease for all of them.
+// The leases in the zone's log that let a node run single-writer pods: one for all of them, and one for a restart.
 //
 //   key absent --granted--> held --renewed by messages--> held --not renewed for a term--> key absent
 //                             ^ after a restart, the same peer continues with it
+//
+// A node has two keys, and the zone waits until both are gone. A longer or shorter lease is put under the other key, so
+// that no write can ever shorten a lease on which a deadline relies.
 
-import type { Lease, Store } from '../../../../consensus/index.ts';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import type { Lease, Store, StoreView } from '../../../../consensus/index.ts';
+import { failed, ok, SkeinError, wait } from '../../../../runtime/index.ts';
+import type { Clock, Logger, Result } from '../../../../runtime/index.ts';
 import type { RecordRule } from '../../../objects/proposed-writes.ts';
-import { fenceKey } from '../../../kinds/pod/single-writer.ts';
+import { extensionKey, fenceKey, leaseKeys } from '../../../kinds/pod/single-writer.ts';
 import type { FenceHolder } from '../../../kinds/pod/single-writer.ts';
 
-/** How long the zone waits for a missing peer before it replaces its single writers. */
-export const WRITER_LEASE_MS = 5_000;
-/**
- * Pods must have ended this long before the end of the lease. The margin covers the time a busy keeper needs to kill
- * one, and two clocks that are each wrong by 5 %.
- */
-export const MARGIN_MS = 1_000;
-/** Leaves three attempts to renew in the remaining time. */
-export const RENEW_EVERY_MS = 1_000;
-/** The time limit for one request to the zone's leader. */
-export const ASK_MS = 1_000;
+export const RENEW_INTERVAL_MS = 1_000;
+/** Pods run on for two minutes of it; the rest is their graceful stop and the margin. */
+export const RESTART_LEASE_MS = 140_000;
 
-/** A peer may take the lease of its own node while nobody has it. The lease ends by itself. */
-export const writerLeaseRule: RecordRule = {
-  prefix: fenceKey(''),
+/** The time that a busy keeper needs to kill a pod. */
+const KILL_MS = 500;
+/** For two clocks that are each wrong by 5 %. */
+const DRIFT = 0.1;
+const GRACEFUL_STOP_MS = 4_000;
+/** A lease of this length has no time to spare for a graceful stop. */
+const SHORTEST_LEASE_MS = 5_000;
+
+/** A lease as its holder sees it. Times are by `sinceBootMs`. */
+export interface HeldLease extends Lease {
+  readonly key: string;
+  /** When the pods must be dead unless the lease is renewed. */
+  readonly killAtMs: number;
+  /** Their graceful stop begins at most this long before. */
+  readonly stopWithinMs: number;
+}
+
+/** The leader starts the term after the request was sent. Counting from `askedAtMs` means that pods end in time. */
+export const heldLease = ({ id, ttlMs }: Lease, key: string, askedAtMs: number): HeldLease => ({
+  id,
+  ttlMs,
+  key,
+  killAtMs: askedAtMs + ttlMs * (1 - DRIFT) - KILL_MS,
+  stopWithinMs: Math.max(0, Math.min(GRACEFUL_STOP_MS, (ttlMs - SHORTEST_LEASE_MS) / 2)),
+});
+
+/** Leaves time for several attempts, and lets a slow zone answer. */
+export const renewalTimeoutMs = (ttlMs: number): number =>
+  Math.min(3_000, Math.max(1_000, ttlMs / 6));
+
+/** A peer may take a free lease of its own node, release its own leases, and replace its own extension. */
+export const writerLeaseRules: readonly RecordRule[] = [fenceKey, extensionKey].map((keyOf) => ({
+  prefix: keyOf(''),
   refuse: ({ key, before, isPinned, value }, { peer, node, behalf }) => {
-    const isFree = isPinned && before === undefined;
-    const isOwn = behalf === undefined && key === fenceKey(node ?? '');
-    return isOwn && isFree && holderOf(value)?.peer === peer
+    const isOwnNode = behalf === undefined && key === keyOf(node ?? '');
+    const isHolder = holderOf(before?.value)?.peer === peer;
+    if (value === undefined) {
+      return isOwnNode && isHolder ? undefined : 'a peer releases its own leases only';
+    }
+    const isFree = isPinned && (before === undefined || (keyOf === extensionKey && isHolder));
+    return isOwnNode && isFree && holderOf(value)?.peer === peer
       ? undefined
       : 'a peer takes the free lease of its own node only';
   },
-};
+}));
 
 export interface LeaseSource {
-  readonly store: Pick<Store, 'view' | 'barrier' | 'grantLease' | 'keepLease' | 'transact'>;
+  readonly store: Pick<
+    Store,
+    'view' | 'barrier' | 'grantLease' | 'keepLease' | 'revokeLease' | 'transact'
+  >;
   readonly node: string;
   /** The id of this peer. */
   readonly peer: string;
@@ -45,35 +77,60 @@ export interface LeaseSource {
  * Takes the lease, or continues it after a restart. When it resolves, this peer's view reflects every pod that was
  * moved off the node before. Errors: those of the store; conflict while another peer with this name has the lease.
  */
-export async function takeLease({ store, node, peer }: LeaseSource): Promise<Result<Lease>> {
-  const key = fenceKey(node);
-  const holder = holderOf(store.view.get(key)?.value);
-  if (holder?.peer === peer) {
-    const kept = await store.keepLease(holder.leaseId, ASK_MS);
+export async function takeLease(source: LeaseSource, ttlMs: number): Promise<Result<Lease>> {
+  const { store, node } = source;
+  const id = ownLeaseId(source, fenceKey(node));
+  if (id !== undefined) {
+    const kept = await store.keepLease(id, renewalTimeoutMs(ttlMs));
     if (kept.ok) {
-      const current = await store.barrier(ASK_MS);
+      const current = await store.barrier(renewalTimeoutMs(ttlMs));
       return current.ok ? kept : current;
     }
     if (kept.error.code !== 'not-found') return kept;
   }
-  const granted = await store.grantLease(WRITER_LEASE_MS);
+  return putLease(source, fenceKey(node), ttlMs, 0);
+}
+
+/** Commits a new lease under the key, if its last change has this revision: 0 for a free key. */
+export async function putLease(
+  { store, node, peer }: LeaseSource,
+  key: string,
+  ttlMs: number,
+  revision: number,
+): Promise<Result<Lease>> {
+  const granted = await store.grantLease(ttlMs);
   if (!granted.ok) return granted;
   const leaseId = granted.value.id;
+  const value = JSON.stringify({ peer, leaseId } satisfies FenceHolder);
   const taken = await store.transact({
-    compare: [{ target: 'create', key, is: '=', to: 0 }],
-    success: [
-      {
-        type: 'put',
-        key,
-        value: JSON.stringify({ peer, leaseId } satisfies FenceHolder),
-        lease: leaseId,
-      },
-    ],
+    compare: [{ target: revision === 0 ? 'create' : 'mod', key, is: '=', to: revision }],
+    success: [{ type: 'put', key, value, lease: leaseId }],
   });
   if (!taken.ok) return taken;
   if (taken.value.succeeded) return ok(granted.value);
   const sentence = `single writers of node ${node} may still run under an earlier lease`;
   return failed(new SkeinError('conflict', sentence));
+}
+
+export function ownLeaseId({ store, peer }: LeaseSource, key: string): number | undefined {
+  const holder = holderOf(store.view.get(key)?.value);
+  return holder?.peer === peer ? holder.leaseId : undefined;
+}
+
+/**
+ * Waits while an earlier machine with this node's name holds a lease. Its single writers may still run, and this peer
+ * would report them as ended.
+ */
+export async function awaitFormerHolder(
+  { view, node, peer }: { readonly view: StoreView; readonly node: string; readonly peer: string },
+  { clock, log }: { readonly clock: Clock; readonly log: Logger },
+  signal: AbortSignal,
+): Promise<void> {
+  const isHeldByOther = (): boolean =>
+    leaseKeys(node).some((key) => (holderOf(view.get(key)?.value)?.peer ?? peer) !== peer);
+  if (isHeldByOther())
+    log.info('waiting for the lease of an earlier machine with this name to end');
+  while (isHeldByOther() && !signal.aborted) await wait(clock, RENEW_INTERVAL_MS);
 }
 
 function holderOf(value: string | undefined): FenceHolder | undefined {

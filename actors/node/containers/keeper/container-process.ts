@@ -10,17 +10,21 @@ import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { letGoTo, noteLoss } from '../../../objects/logs/log-inbox.ts';
 import type { ContainerExit } from '../driver/container-driver.ts';
+import { exitAtDeadline } from '../driver/graceful-stop.ts';
+import type { StopHook } from '../driver/graceful-stop.ts';
 import { createAttachments } from './attachments.ts';
 import type { Attachment, AttachedOutput } from './attachments.ts';
 import { closePipes } from './container-pipes.ts';
 import type { ContainerPipes } from './container-pipes.ts';
 import { memoryKills, removeGroup } from './control-group.ts';
+import { runBeside } from './first-process.ts';
 import type { Ending, FirstProcess } from './first-process.ts';
 import type { KeeperConfig, ProcessConfig } from './keeper-protocol.ts';
 import { openLogFile } from './log-file.ts';
 import type { LogFile } from './log-file.ts';
 import { containerId } from './pod-files.ts';
 import { writeRecord } from './record-file.ts';
+import { runStopHook } from './stop-hook.ts';
 import { kill, killStrays } from './stray-processes.ts';
 
 /** A process that escaped all kills may keep the pipes open, so the keeper waits only this long for further output. */
@@ -37,8 +41,9 @@ export interface ContainerProcess {
   readonly startedAtMs: number;
   /** Sends SIGTERM now and SIGKILL after `graceMs`; a later call can only shorten that time. */
   readonly stop: (graceMs: number) => void;
-  /** Sends SIGKILL now; `reason` replaces Error in the exit status. */
-  readonly kill: (reason?: string) => void;
+  readonly kill: () => void;
+  /** Runs the hook and sends the stop signal, and kills it after `withinMs`. Its exit names the deadline as the reason. */
+  readonly expire: (withinMs: number, hook: StopHook | undefined) => void;
   /** Undefined when it has not started. */
   readonly attach: (output: AttachedOutput, stdin: boolean) => Attachment | undefined;
 }
@@ -72,11 +77,20 @@ export function keepContainerProcess(
   };
   if (running === undefined) {
     void ended.then(finish);
-    return { pid: undefined, startedAtMs, stop: () => {}, kill: () => {}, attach: () => undefined };
+    const nothing = (): undefined => undefined;
+    return {
+      pid: undefined,
+      startedAtMs,
+      stop: nothing,
+      kill: nothing,
+      expire: nothing,
+      attach: nothing,
+    };
   }
 
   const { pid, pipes } = running;
-  let killReason: string | undefined;
+  let isExpired = false;
+  let isSignalled = false;
   let killAtMs = Infinity;
   let killTimer: NodeJS.Timeout | undefined;
   let isOver = false;
@@ -99,26 +113,44 @@ export function keepContainerProcess(
     await restOfOutput(pipes);
     closePipes(pipes);
     attachments.end();
-    finish({ ...ending, reason: killReason ?? (isStarved ? 'OOMKilled' : ending.reason) });
+    finish(
+      isExpired
+        ? exitAtDeadline(ending)
+        : { ...ending, reason: isStarved ? 'OOMKilled' : ending.reason },
+    );
   });
 
-  const killNow = (reason?: string): void => {
-    if (isOver) return;
-    killReason ??= reason;
-    kill(-pid, 'SIGKILL');
+  const killNow = (): void => {
+    if (!isOver) kill(-pid, 'SIGKILL');
   };
+  const signal = (): void => {
+    if (!isOver && !isSignalled) kill(-pid, config.stopSignal ?? 'SIGTERM');
+    isSignalled = true;
+  };
+  const killAfter = (graceMs: number): void => {
+    if (isOver || Date.now() + graceMs >= killAtMs) return;
+    killAtMs = Date.now() + graceMs;
+    clearTimeout(killTimer);
+    killTimer = setTimeout(killNow, graceMs);
+  };
+  const exec = (command: readonly string[]): Promise<void> =>
+    runBeside(keeper, { ...config, command }, containerId(keeper.podUid, instance));
   return {
     pid,
     startedAtMs,
     attach: attachments.attach,
     kill: killNow,
     stop: (graceMs) => {
+      signal();
+      killAfter(graceMs);
+    },
+    expire: (withinMs, hook) => {
       if (isOver) return;
-      if (killAtMs === Infinity) kill(-pid, config.stopSignal ?? 'SIGTERM');
-      if (Date.now() + graceMs >= killAtMs) return;
-      killAtMs = Date.now() + graceMs;
-      clearTimeout(killTimer);
-      killTimer = setTimeout(killNow, graceMs);
+      const isStopping = isExpired || isSignalled;
+      isExpired = true;
+      if (withinMs <= 0) return killNow();
+      killAfter(withinMs);
+      if (!isStopping) void runStopHook(hook, withinMs, exec).then(signal);
     },
   };
 }

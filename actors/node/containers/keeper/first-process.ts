@@ -87,11 +87,23 @@ export function leftFirstProcess(directory: string): FirstProcess | undefined {
   return { startedAtMs: started.startedAtMs, running, ended };
 }
 
+/** Runs a further command in the container. It has the container's mark, so it ends with the container. */
+export const runBeside = (
+  keeper: KeeperConfig,
+  config: ProcessConfig,
+  mark: string,
+): Promise<void> =>
+  new Promise((resolve, reject) => {
+    const child = spawnGroup(keeper, { ...config, tty: false }, mark, 'ignore');
+    if (child instanceof Error) reject(child);
+    else child.on('error', reject).on('exit', () => resolve());
+  });
+
 function spawnGroup(
   keeper: KeeperConfig,
   config: ProcessConfig,
   mark: string,
-  stdio: ContainerEnds,
+  stdio: ContainerEnds | 'ignore',
 ): ChildProcess | Error {
   const isTerminal = config.tty === true;
   try {

@@ -3,6 +3,7 @@
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ContainerExit } from '../driver/container-driver.ts';
+import type { GracefulStop } from '../driver/graceful-stop.ts';
 import { keepContainerProcess } from './container-process.ts';
 import type { Attachment, AttachedOutput } from './attachments.ts';
 import type { ContainerProcess, KeptInstance } from './container-process.ts';
@@ -31,7 +32,9 @@ export interface Instances {
   readonly stop: (instance: string, graceMs: number, ended: () => void) => void;
   /** Throws when it is not running. */
   readonly attach: (instance: string, output: AttachedOutput, stdin: boolean) => Attachment;
-  readonly killAll: (ended: () => void, reason?: string) => void;
+  readonly killAll: (ended: () => void) => void;
+  /** Stops all because of the deadline, which is `withinMs` away. */
+  readonly expireAll: (stop: GracefulStop) => void;
   readonly list: () => readonly InstanceStatus[];
   readonly runningCount: () => number;
   /** The pids of the leaders of running process groups. */
@@ -104,14 +107,19 @@ export function createInstances(
       if (attachment === undefined) throw new Error(`instance "${instance}" does not run`);
       return attachment;
     },
-    killAll: (done, reason) => {
+    killAll: (done) => {
       let left = running.size;
       if (left === 0) return done();
       for (const [instance, child] of running) {
-        child.kill(reason);
+        child.kill();
         whenEnded(instance, () => {
           if (--left === 0) done();
         });
+      }
+    },
+    expireAll: ({ withinMs, hooks }) => {
+      for (const [instance, child] of running) {
+        child.expire(withinMs, hooks[instance.slice(0, instance.lastIndexOf('_'))]);
       }
     },
     list: () =>

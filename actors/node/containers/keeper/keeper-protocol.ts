@@ -3,6 +3,7 @@
 import type { LogInbox } from '../../../objects/logs/log-inbox.ts';
 import type { ContainerResources } from '../driver/container-config.ts';
 import type { ContainerExit } from '../driver/container-driver.ts';
+import type { GracefulStop } from '../driver/graceful-stop.ts';
 
 /** The version of this protocol and of the files below. A keeper may be older than its peer after an upgrade. */
 export const KEEPER_VERSION = 1;
@@ -79,6 +80,7 @@ export type KeeperRequest =
       readonly instance: string;
       /** The pod's deadline, if it has one; after that the start is refused. */
       readonly deadlineAtMs?: number;
+      readonly graceful?: GracefulStop | undefined;
     }
   | {
       readonly id: number;
@@ -88,7 +90,13 @@ export type KeeperRequest =
     }
   | { readonly id: number; readonly type: 'list' }
   /** By a clock that continues during suspension, see deadline.ts; undefined removes the deadline. */
-  | { readonly id: number; readonly type: 'deadline'; readonly atMs?: number }
+  | {
+      readonly id: number;
+      readonly type: 'deadline';
+      readonly atMs?: number;
+      /** A keeper of 0.2.0 ignores it. */
+      readonly graceful?: GracefulStop | undefined;
+    }
   /** Kills all containers and ends the keeper. */
   | { readonly id: number; readonly type: 'end' }
   /**

@@ -4,9 +4,10 @@
 import { readdirSync, unlinkSync, writeSync, closeSync } from 'node:fs';
 import { createServer } from 'node:net';
 import type { Socket } from 'node:net';
+import type { GracefulStop } from '../driver/graceful-stop.ts';
 import type { Attachment } from './attachments.ts';
 import { outputTo, takeInput } from './attached-connection.ts';
-import { createDeadline } from './deadline.ts';
+import { createDeadline, sinceBootMs } from './deadline.ts';
 import { createFuse, wasFuseLit } from './fuse.ts';
 import { createInstances } from './instances.ts';
 import { createLineReader, KEEPER_VERSION } from './keeper-protocol.ts';
@@ -50,7 +51,9 @@ const instances = createInstances(config, (status) => {
   fuse.tell();
   watchIdleness();
 });
-const deadline = createDeadline(() => instances.killAll(() => {}, 'DeadlineExceeded'));
+const deadline = createDeadline(() => instances.expireAll({ withinMs: 0, hooks: {} }));
+let beginGracefulStop = (): void => undefined;
+const gracefulStop = createDeadline(() => beginGracefulStop());
 const fuse = createFuse(instances.groups, [String(generation + 1)]);
 let idleTimer: NodeJS.Timeout | undefined;
 
@@ -126,8 +129,8 @@ function answer(socket: Socket, request: KeeperRequest): void {
     switch (request.type) {
       case 'start':
         // An earlier keeper may have received the deadline, so requests repeat it.
-        if (request.deadlineAtMs !== undefined) setDeadline(request.deadlineAtMs);
-        if (deadline.hasPassed()) throw new Error('the deadline of this pod has passed');
+        if (request.deadlineAtMs !== undefined) setDeadline(request.deadlineAtMs, request.graceful);
+        if (gracefulStop.hasPassed()) throw new Error('the deadline of this pod has passed');
         instances.start(request.instance);
         return done();
       case 'stop':
@@ -135,7 +138,7 @@ function answer(socket: Socket, request: KeeperRequest): void {
       case 'list':
         return done();
       case 'deadline':
-        setDeadline(request.atMs);
+        setDeadline(request.atMs, request.graceful);
         return done();
       case 'attach': {
         const attachment = instances.attach(request.instance, outputTo(socket), request.stdin);
@@ -156,8 +159,11 @@ function answer(socket: Socket, request: KeeperRequest): void {
   }
 }
 
-function setDeadline(atMs: number | undefined): void {
+function setDeadline(atMs: number | undefined, graceful?: GracefulStop): void {
   deadline.set(atMs);
+  beginGracefulStop = () =>
+    instances.expireAll({ hooks: {}, ...graceful, withinMs: atMs! - sinceBootMs() });
+  gracefulStop.set(atMs === undefined ? undefined : atMs - (graceful?.withinMs ?? 0));
   fuse.set(atMs);
 }
 

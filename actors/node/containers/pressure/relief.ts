@@ -3,7 +3,7 @@
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { podImages } from '../../../kinds/pod/pod-images.ts';
-import { isPodActive, isPodTerminal } from '../../../kinds/pod/pod-status.ts';
+import { isPodLive, isPodTerminal } from '../../../kinds/pod/pod-status.ts';
 import type {
   ContainerDriver,
   ContainerStatus,
@@ -50,7 +50,7 @@ export async function chooseVictim(
   const isDisk = pressureOf(signal) === 'DiskPressure';
   const usages = await usageByPod(parts);
   const using: UsingPod[] = [];
-  for (const pod of parts.view.podsOnNode(parts.nodeName).filter(isPodActive)) {
+  for (const pod of parts.view.podsOnNode(parts.nodeName).filter(isPodLive)) {
     const containers = usages.get(uidOf(pod)) ?? [];
     const sharedBytes = isDisk ? podDiskBytes(await parts.readDisk(pod)) : 0;
     using.push({ pod, containers, sharedBytes });
@@ -69,7 +69,7 @@ export async function chooseVictim(
 export async function findExcess(parts: ReliefParts): Promise<readonly Victim[]> {
   const limited = parts.view
     .podsOnNode(parts.nodeName)
-    .filter((pod) => isPodActive(pod) && hasStorageLimits(pod));
+    .filter((pod) => isPodLive(pod) && hasStorageLimits(pod));
   if (limited.length === 0) return [];
   const usages = await usageByPod(parts);
   const victims: Victim[] = [];

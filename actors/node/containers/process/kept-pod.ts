@@ -7,6 +7,7 @@ import { programOf } from '../driver/container-config.ts';
 import type { ContainerConfig } from '../driver/container-config.ts';
 import type { ContainerStatus, PodSandbox } from '../driver/container-driver.ts';
 import type { InstanceStatus, ProcessConfig, KeeperCommand } from '../keeper/keeper-protocol.ts';
+import type { GracefulStop } from '../driver/graceful-stop.ts';
 import { sinceBootMs } from '../keeper/deadline.ts';
 import { INSTANCES } from '../keeper/instances.ts';
 import { startRecordIn } from '../keeper/first-process.ts';
@@ -41,7 +42,10 @@ export interface KeptPod {
   readonly start: (instance: string) => Promise<Result<void>>;
   readonly stop: (instance: string, graceMs: number) => Promise<Result<void>>;
   readonly removeInstance: (instance: string) => Promise<Result<void>>;
-  readonly setDeadline: (remainingMs: number | undefined) => Promise<Result<void>>;
+  readonly setDeadline: (
+    remainingMs: number | undefined,
+    graceful?: GracefulStop,
+  ) => Promise<Result<void>>;
   /** The configuration of a running instance. */
   readonly runningConfig: (instance: string) => ProcessConfig | undefined;
   /** The running instances, with the pid of their first process. */
@@ -78,6 +82,7 @@ export function createKeptPod(uid: string, options: KeptPodOptions): KeptPod {
   let connecting: Promise<Result<KeeperClient>> | undefined;
   /** The last deadline that the keeper was given, for its possible successor. */
   let deadlineAtMs: number | undefined;
+  let graceful: GracefulStop | undefined;
   let isClosed = false;
 
   const hasRunning = (): boolean => [...known.values()].some(({ state }) => state === 'running');
@@ -155,7 +160,11 @@ export function createKeptPod(uid: string, options: KeptPodOptions): KeptPod {
       if (record().state === 'stopped') {
         return failed(new SkeinError('not-found', `pod ${uid} has been stopped`));
       }
-      return ask({ type: 'start', instance, ...(deadlineAtMs !== undefined && { deadlineAtMs }) });
+      return ask({
+        type: 'start',
+        instance,
+        ...(deadlineAtMs !== undefined && { deadlineAtMs, graceful }),
+      });
     },
     stop: async (instance, graceMs) => {
       if (known.get(instance)?.state !== 'running') return ok(undefined);
@@ -169,13 +178,14 @@ export function createKeptPod(uid: string, options: KeptPodOptions): KeptPod {
       directory.removeInstance(instance);
       return ok(undefined);
     },
-    setDeadline: (remainingMs) => {
+    setDeadline: (remainingMs, stop) => {
       // Computed now, since reaching the keeper may take long.
       const atMs = remainingMs === undefined ? undefined : sinceBootMs() + remainingMs;
       deadlineAtMs = atMs;
+      graceful = stop;
       // Nothing runs and there is no keeper; the next start passes the deadline on.
       if (client === undefined && !hasRunning()) return Promise.resolve(ok(undefined));
-      return ask({ type: 'deadline', ...(atMs !== undefined && { atMs }) });
+      return ask({ type: 'deadline', ...(atMs !== undefined && { atMs, graceful }) });
     },
     runningConfig: (instance) =>
       known.get(instance)?.state === 'running' ? directory.config(instance) : undefined,

@@ -154,9 +154,9 @@ export function createProcessContainerDriver(options: ProcessDriverOptions): Con
       return used.reduce((sum, { bytes }) => sum + bytes, 0);
     },
     wildcardListeners: () => findWildcardListeners(pods.all()),
-    setDeadline: async (uid, remainingMs) => {
+    setDeadline: async (uid, remainingMs, graceful) => {
       const pod = pods.get(uid);
-      return pod === undefined ? notFound(`pod ${uid}`) : pod.setDeadline(remainingMs);
+      return pod === undefined ? notFound(`pod ${uid}`) : pod.setDeadline(remainingMs, graceful);
     },
     close: async () => pods.close(),
   };

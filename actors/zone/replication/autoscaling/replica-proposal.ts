@@ -5,7 +5,7 @@
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { findCondition } from '../../../kinds/meta/conditions.ts';
-import { isPodTerminating } from '../../../kinds/pod/pod-status.ts';
+import { isPodTerminating, isSuperseded } from '../../../kinds/pod/pod-status.ts';
 import { requestOf } from './pod-metrics.ts';
 import type { Measure, PodMetric, PodMetrics } from './pod-metrics.ts';
 
@@ -70,7 +70,7 @@ function groupsOf({ pods, metrics, measure, nowMs }: Question): Groups {
   for (const pod of pods) {
     const uid = pod.metadata?.uid ?? '';
     const metric = metrics.get(uid);
-    if (isPodTerminating(pod) || pod.status?.phase === 'Failed') continue;
+    if (isPodTerminating(pod) || isSuperseded(pod) || pod.status?.phase === 'Failed') continue;
     if ((pod.status?.phase ?? 'Pending') === 'Pending') starting.push(uid);
     else if (metric === undefined) missing.push(uid);
     else if (measure.resource === 'cpu' && isStarting(pod, metric, nowMs)) starting.push(uid);

@@ -7,6 +7,7 @@ import type { Job } from 'kubernetes-types/batch/v1.d.ts';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { findCondition, isConditionTrue } from '../../../kinds/meta/conditions.ts';
 import { parseTimestamp } from '../../../kinds/meta/meta.ts';
+import { endedByNodeFailure } from '../../../kinds/pod/disruption.ts';
 import { isPodTerminal } from '../../../kinds/pod/pod-status.ts';
 import { parseIndexSet, sharedBy, sizeOf } from './index-set.ts';
 import { hasFailed } from './job-pods.ts';
@@ -40,7 +41,7 @@ function earlierVerdict({ status }: Readonly<Job>): Verdict | undefined {
   return undefined;
 }
 
-/** Containers that restart in their pod count as failures too. */
+/** Containers that restart in their pod count as failures too, except for a last restart after a node failure. */
 function restartsTooOften({ spec }: Readonly<Job>, pods: readonly Pod[]): boolean {
   if (spec?.template.spec?.restartPolicy !== 'OnFailure') return false;
   const restarts = pods
@@ -49,7 +50,8 @@ function restartsTooOften({ spec }: Readonly<Job>, pods: readonly Pod[]): boolea
       ...(status?.initContainerStatuses ?? []),
       ...(status?.containerStatuses ?? []),
     ])
-    .reduce((sum, { restartCount }) => sum + restartCount, 0);
+    .map(({ restartCount, lastState }) => restartCount - Number(endedByNodeFailure(lastState)))
+    .reduce((sum, count) => sum + Math.max(0, count), 0);
   return restarts > 0 && restarts >= (spec.backoffLimit ?? 0);
 }
 

@@ -3,6 +3,7 @@
 import type { Job, PodFailurePolicyRule } from 'kubernetes-types/batch/v1.d.ts';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { hasMadeRoom } from '../../../kinds/batch/batch-wishes.ts';
+import { wasLostWithNode } from '../../../kinds/pod/disruption.ts';
 
 type ExitCodes = NonNullable<PodFailurePolicyRule['onExitCodes']>;
 
@@ -32,7 +33,10 @@ function causeOf(rule: PodFailurePolicyRule, pod: Readonly<Pod>): string | undef
   return condition && `Pod ${name} has condition ${condition.type}`;
 }
 
-/** What the policy says of a failed pod. Without a matching rule, the failure counts, unless the pod made room as offered. */
+/**
+ * What the policy says of a failed pod. Without a matching rule, the failure counts, unless the pod made room as offered
+ * or its node was lost.
+ */
 export function rulingOn({ spec }: Readonly<Job>, pod: Readonly<Pod>): Ruling {
   for (const [at, rule] of (spec?.podFailurePolicy?.rules ?? []).entries()) {
     const cause = causeOf(rule, pod);
@@ -40,5 +44,5 @@ export function rulingOn({ spec }: Readonly<Job>, pod: Readonly<Pod>): Ruling {
     const message = `${cause} matching ${rule.action} rule at index ${at}`;
     return { action: rule.action as Ruling['action'], message };
   }
-  return { action: hasMadeRoom(pod) ? 'Ignore' : 'Count', message: '' };
+  return { action: hasMadeRoom(pod) || wasLostWithNode(pod) ? 'Ignore' : 'Count', message: '' };
 }

@@ -1,4 +1,4 @@
-// Limits how fast pods are evicted from lost nodes. Pure.
+// Limits how fast lost nodes get the taint that lets their pods be replaced. Pure. silence-actor.ts limits deletions.
 //
 // If few nodes are lost, it happens at once. If many are, it is slow, as then it may be the network. It works per
 // failure domain, like Kubernetes' node lifecycle controller, and with its rates.

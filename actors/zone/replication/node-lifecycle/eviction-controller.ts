@@ -1,26 +1,36 @@
-// Evicts pods that may not stay on their node: force-deletes them on lost nodes, asks them to end on others.
+// Evicts pods that may not stay on their node: asks a live node to end them, and supersedes or force-deletes them on a
+// lost one.
 
-import type { Pod, Taint } from 'kubernetes-types/core/v1.d.ts';
-import type { StoreView } from '../../../../consensus/index.ts';
+import type { Node, Pod } from 'kubernetes-types/core/v1.d.ts';
+import type { Compare, Store, StoreView } from '../../../../consensus/index.ts';
 import type { Controller, Moment, Note, Plan } from '../../duties/controller.ts';
 import { NO_PLAN } from '../../duties/controller.ts';
 import { PLAN_LIMIT } from '../../duties/plan-size.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import { allocationKey, hasRoom } from '../../../objects/allocation.ts';
+import { evictionPolicy, evictionPolicyKey } from '../../../objects/eviction-policy.ts';
 import { isOnlyKept } from '../../../objects/finalizers.ts';
+import { watchAlways } from '../../../objects/lasting-watch.ts';
 import type { ObjectChange, ObjectView, ObjectWrite } from '../../../objects/objects.ts';
-import type { Stored } from '../../../kinds/kinds.ts';
-import { findCondition, withCondition } from '../../../kinds/meta/conditions.ts';
-import { disrupted } from '../../../kinds/pod/disruption.ts';
-import { isPodTerminal } from '../../../kinds/pod/pod-status.ts';
+import { findCondition, withCondition, withoutCondition } from '../../../kinds/meta/conditions.ts';
+import { disrupted, lostWithNode } from '../../../kinds/pod/disruption.ts';
+import {
+  isPodReady,
+  isPodTerminal,
+  isPodTerminating,
+  isSuperseded,
+  NODE_NOT_READY,
+  SUPERSEDED,
+} from '../../../kinds/pod/pod-status.ts';
 import { AWAITING_FENCE, FENCE_UNKNOWN, isSingleWriter } from '../../../kinds/pod/single-writer.ts';
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
-import { OUT_OF_SERVICE } from '../../../objects/storage/volume-holders.ts';
 import { podDeletion } from '../../../objects/pod-deletion.ts';
 import { releasePods } from '../../../objects/pod-release.ts';
+import { storeKey } from '../../../objects/store/object-keys.ts';
 import { awaitingFence, fenceCertainty, noLease, noLongerAwaiting } from './fence-certainty.ts';
-import { isLost } from './node-judgement.ts';
-import { datedNode, evictionDueMs } from './tolerance.ts';
+import { fateOf, isDeclaredOff, isUnattended } from './pod-fate.ts';
+import type { PodFate } from './pod-fate.ts';
+import { datedNode } from './tolerance.ts';
 
 /**
  * The most pods that are evicted together; the rest follows at once. A transaction must also have space for changes to
@@ -34,35 +44,28 @@ const LEASE_LOOK_MS = 200;
 function unready(pod: Pod, nowMs: number): Pod {
   const ready = pod.status?.conditions?.find(({ type }) => type === 'Ready');
   if (ready?.status !== 'True') return pod;
-  const next = { ...ready, status: 'False', reason: 'NodeNotReady' };
+  const next = { ...ready, status: 'False', reason: NODE_NOT_READY };
   const conditions = withCondition(pod.status?.conditions, next, timestamp(nowMs));
   return { ...pod, status: { ...pod.status, conditions: [...conditions] } };
 }
 
-interface Standing {
-  /** Whether the peer is lost or the node was deleted, so that nobody there would end the pods. */
-  readonly isUnmanned: boolean;
-  readonly taints: readonly Taint[];
+const SUPERSEDED_MESSAGE =
+  'The node of this pod is silent, so a replacement runs elsewhere. If the node returns in time, this pod stays.';
+
+/** The pod with or without the condition that lets its controller start a replacement. */
+function withFate({ pod, action }: PodFate, nowMs: number): Pod {
+  if ((action === 'supersede') === isSuperseded(pod)) return pod;
+  const condition = {
+    type: SUPERSEDED,
+    status: 'True',
+    reason: 'NodeUnreachable',
+    message: SUPERSEDED_MESSAGE,
+  };
+  const conditions = isSuperseded(pod)
+    ? withoutCondition(pod.status?.conditions, SUPERSEDED)
+    : withCondition(pod.status?.conditions, condition, timestamp(nowMs));
+  return { ...pod, status: { ...pod.status, conditions: [...conditions] } };
 }
-
-function standingOf(view: ObjectView, name: string): Standing {
-  const node = view.get('Node', '', name);
-  if (node !== undefined) return { isUnmanned: isLost(node), taints: node.spec?.taints ?? [] };
-  // No pod can tolerate a node that no longer exists.
-  return { isUnmanned: true, taints: [{ key: 'node.kubernetes.io/gone', effect: 'NoExecute' }] };
-}
-
-const isDeleting = (pod: Pod): boolean => pod.metadata?.deletionTimestamp !== undefined;
-
-function dueMs(pod: Pod, node: Standing, exists: boolean, nowMs: number): number {
-  if (!exists) return -Infinity;
-  // The deletion was requested, but nobody on that node will complete it.
-  if (node.isUnmanned && isDeleting(pod)) return -Infinity;
-  return isDeleting(pod) ? Infinity : evictionDueMs(pod, node.taints, nowMs);
-}
-
-const evicted = (pod: Pod, nowMs: number): Pod =>
-  disrupted(pod, 'DeletionByTaintManager', 'Taint manager: deleting due to NoExecute taint', nowMs);
 
 function evictionNote(pod: Pod, node: string): Note {
   const message = `Marking for deletion Pod ${pod.metadata?.namespace}/${pod.metadata?.name}: it may not stay on node ${node}`;
@@ -81,115 +84,123 @@ function waitingNote(pod: Pod): readonly Note[] {
 export function reconcileEviction(
   view: ObjectView,
   records: StoreView,
-  node: string,
-  moment: Moment,
+  name: string,
+  { nowMs }: Moment,
 ): Plan {
-  const pods = view.podsOnNode(node);
+  const pods = view.podsOnNode(name);
   if (pods.length === 0) return NO_PLAN;
-  const standing = standingOf(view, node);
-  const exists = view.get('Node', '', node) !== undefined;
-  const record = records.get(allocationKey(node));
-  const dues = pods
-    .filter((pod) => !isPodTerminal(pod) || standing.isUnmanned)
+  const node = view.get('Node', '', name);
+  const record = records.get(allocationKey(name));
+  const situation = { view, node, policy: evictionPolicy(records), nowMs };
+  const fates = pods
+    .filter((pod) => !isPodTerminal(pod) || isUnattended(pod, node))
     // If only a finalizer keeps a pod, the node has nothing left to do but release its resources.
     .filter((pod) => !isOnlyKept(pod) || hasRoom(record, uidOf(pod)))
-    .map((pod) => ({ pod, dueMs: dueMs(pod, standing, exists, moment.nowMs) }));
-  const due = dues.filter(({ dueMs }) => dueMs <= moment.nowMs).map(({ pod }) => pod);
-  const staying = dues.filter(({ dueMs }) => dueMs > moment.nowMs);
-  const nextMs = Math.min(Infinity, ...staying.map(({ dueMs }) => dueMs)) - moment.nowMs;
-  const requeueAfterMs = Number.isFinite(nextMs) ? nextMs : undefined;
-  const others = staying.map(({ pod }) => pod);
-  const isSaidOff = standing.taints.some(({ key }) => key === OUT_OF_SERVICE);
-  const sorted = { node, exists, isSaidOff, due, staying: others, requeueAfterMs };
-  return standing.isUnmanned
-    ? replaceLost(sorted, records, moment.nowMs)
-    : askToEnd(sorted, view, moment.nowMs);
+    .map((pod) => fateOf(pod, situation));
+  const unattended = fates.filter(({ pod }) => isUnattended(pod, node));
+  const attended = fates.filter(({ pod }) => !isUnattended(pod, node));
+  const first = planUnattended(name, node, unattended, records, nowMs);
+  const plan =
+    first.writes.length > 0 || node === undefined ? first : askToEnd(node, attended, nowMs);
+  const nextMs = Math.min(
+    ...fates.map(({ changesInMs }) => changesInMs),
+    ...[first, plan].map(({ requeueAfterMs }) => requeueAfterMs ?? Infinity),
+    plan === first && attended.length > 0 ? 0 : Infinity,
+  );
+  return { ...plan, requeueAfterMs: Number.isFinite(nextMs) ? nextMs : undefined };
 }
 
-interface Sorted {
-  readonly node: string;
-  /** Whether the Node object still exists. */
-  readonly exists: boolean;
-  /** Whether a person or a tool said that the machine is off. */
-  readonly isSaidOff: boolean;
-  readonly due: readonly Stored<'Pod'>[];
-  readonly staying: readonly Stored<'Pod'>[];
-  /** When the next of the remaining pods is due. */
-  readonly requeueAfterMs: number | undefined;
-}
+const isDue = ({ action }: PodFate): boolean => action === 'evict';
 
 /** The node's peer is alive, so it ends the pods and releases their resources. */
-function askToEnd(
-  { node, due, staying, requeueAfterMs }: Sorted,
-  view: ObjectView,
-  nowMs: number,
-): Plan {
-  const object = view.get('Node', '', node)!;
-  const dated = due.length === 0 ? datedNode(object, staying, timestamp(nowMs)) : undefined;
+function askToEnd(node: Node, fates: readonly PodFate[], nowMs: number): Plan {
+  const due = fates.filter(isDue).map(({ pod }) => pod);
+  const staying = fates.filter((fate) => !isDue(fate));
+  const pods = staying.map(({ pod }) => pod);
+  const dated = due.length === 0 ? datedNode(node, pods, timestamp(nowMs)) : undefined;
   if (dated !== undefined) return { writes: [{ type: 'update', kind: 'Node', object: dated }] };
   const burst = due.slice(0, BURST_LIMIT);
-  const back = staying.filter((pod) => noLongerAwaiting(pod) !== pod).slice(0, BURST_LIMIT);
+  const back = staying.flatMap((fate) =>
+    changed(fate.pod, noLongerAwaiting(withFate(fate, nowMs))),
+  );
+  const message = 'Taint manager: deleting due to NoExecute taint';
+  const evicted = (pod: Pod): Pod => disrupted(pod, 'DeletionByTaintManager', message, nowMs);
   return {
     writes: [
-      ...burst.map((pod) => podDeletion(evicted(pod, nowMs), nowMs)),
-      ...back.map((pod) => update(noLongerAwaiting(pod))),
+      ...burst.map((pod) => podDeletion(evicted(pod), nowMs)),
+      ...back.slice(0, BURST_LIMIT),
     ],
-    notes: burst.map((pod) => evictionNote(pod, node)),
-    requeueAfterMs: due.length > burst.length ? 0 : requeueAfterMs,
+    notes: burst.map((pod) => evictionNote(pod, node.metadata?.name ?? '')),
+    requeueAfterMs: Math.max(due.length, back.length) > BURST_LIMIT ? 0 : undefined,
   };
 }
 
 /**
- * Nobody on the node can end these pods. Those that have surely ended, or may overlap with their successors, are
- * deleted at once.
+ * Nobody on the node can end these pods. Those that are due are deleted at once if they have surely ended or may overlap
+ * with their successors.
  */
-function replaceLost(
-  { node, exists, isSaidOff, due, staying, requeueAfterMs }: Sorted,
+function planUnattended(
+  name: string,
+  node: Node | undefined,
+  fates: readonly PodFate[],
   records: StoreView,
   nowMs: number,
 ): Plan {
-  const judged = due.map((pod) => {
-    return { pod, certainty: fenceCertainty(pod, node, records, isSaidOff) };
-  });
+  if (fates.length === 0) return NO_PLAN;
+  const isOff = isDeclaredOff(node);
+  const judged = fates
+    .filter(isDue)
+    .map(({ pod }) => ({ pod, certainty: fenceCertainty(pod, name, records, isOff) }));
   const gone = judged.filter(({ certainty }) => certainty === 'ended').map(({ pod }) => pod);
   const burst = gone.slice(0, BURST_LIMIT);
   const waiting = judged.flatMap(({ pod, certainty }) => {
     if (certainty === 'ended') return [];
-    const next = unready(awaitingFence(pod, node, certainty, nowMs), nowMs);
+    const next = unready(awaitingFence(pod, name, certainty, nowMs), nowMs);
     // Its Node was deleted, but the peer may still be alive and then ends the pods that are marked as deleted.
-    return changed(pod, exists || isDeleting(pod) ? next : podDeletion(next, nowMs).object);
+    const isKept = node !== undefined || isPodTerminating(pod);
+    return changed(pod, isKept ? next : podDeletion(next, nowMs).object);
   });
-  const silenced = [...waiting, ...staying.flatMap((pod) => changed(pod, unready(pod, nowMs)))];
-  const released = releasePods(records, node, burst.map(uidOf));
-  const isFenced = burst.some((pod) => isSingleWriter(pod) && !isPodTerminal(pod));
+  const staying = fates
+    .filter((fate) => !isDue(fate))
+    .flatMap((fate) => changed(fate.pod, unready(withFate(fate, nowMs), nowMs)));
+  const updates = [...waiting, ...staying];
+  const released = releasePods(records, name, burst.map(uidOf));
+  const reliesOnLease = !isOff && burst.some((pod) => isSingleWriter(pod) && !isPodTerminal(pod));
   const isLeased = judged.some(({ certainty }) => certainty === 'lease');
-  const waits = [requeueAfterMs ?? Infinity, isLeased ? LEASE_LOOK_MS : Infinity];
-  const nextMs = gone.length > burst.length ? 0 : Math.min(...waits);
+  const hasMore = Math.max(gone.length, updates.length) > BURST_LIMIT;
   return {
     writes: [
       ...burst.map((pod): ObjectWrite => ({
         type: 'delete',
         kind: 'Pod',
-        object: evicted(pod, nowMs),
+        object: lostWithNode(pod, nowMs),
       })),
-      ...silenced.slice(0, BURST_LIMIT),
+      ...updates.slice(0, BURST_LIMIT),
     ],
     notes: [
-      ...burst.map((pod) => evictionNote(pod, node)),
+      ...burst.map((pod) => evictionNote(pod, name)),
       ...waiting.slice(0, BURST_LIMIT).flatMap(({ object }) => waitingNote(object as Pod)),
     ],
     also: {
-      compare: [...released.compare, ...(isFenced ? [noLease(node)] : [])],
+      compare: [
+        ...released.compare,
+        ...(reliesOnLease ? noLease(name) : []),
+        ...(burst.length > 0 ? [unchangedNode(name, records)] : []),
+      ],
       success: released.success,
     },
-    requeueAfterMs: Number.isFinite(nextMs) ? nextMs : undefined,
+    requeueAfterMs: hasMore ? 0 : isLeased ? LEASE_LOOK_MS : undefined,
   };
 }
 
-const update = (object: Pod): ObjectWrite => ({ type: 'update', kind: 'Pod', object });
+/** No pod is deleted from an outdated view of a node that has returned. */
+function unchangedNode(name: string, records: StoreView): Compare {
+  const key = storeKey({ kind: 'Node', namespace: '', name });
+  return { target: 'mod', key, is: '=', to: records.get(key)?.modRevision ?? 0 };
+}
 
 const changed = (pod: Pod, next: ObjectWrite['object']): readonly ObjectWrite[] =>
-  sameJson(pod, next) ? [] : [update(next as Pod)];
+  pod === next || sameJson(pod, next) ? [] : [{ type: 'update', kind: 'Pod', object: next as Pod }];
 
 const uidOf = (pod: Pod): string => pod.metadata?.uid ?? '';
 
@@ -200,22 +211,30 @@ function keysOf({ kind, key, object, previous }: ObjectChange): readonly string[
   if (node === undefined || now === undefined) return [];
   const isNews =
     before?.spec?.nodeName !== node ||
-    isDeleting(before) !== isDeleting(now) ||
-    isOnlyKept(before) !== isOnlyKept(now);
+    isPodTerminating(before) !== isPodTerminating(now) ||
+    isOnlyKept(before) !== isOnlyKept(now) ||
+    (isSuperseded(now) && isPodReady(now));
   return isNews ? [node] : [];
 }
 
-/** `records` is the store with the allocation records. */
-export const evictionController = (records: StoreView): Controller => ({
+const nodeNames = (view: ObjectView): readonly string[] =>
+  view.list('Node').map(({ metadata }) => metadata?.name ?? '');
+
+/** `store` has the allocation records, the leases and the policy. */
+export const evictionController = (store: Pick<Store, 'view' | 'watch'>): Controller => ({
   name: 'eviction',
   // Of Nodes it writes when a taint was added.
   writes: { Pod: ['update-status', 'delete'], Node: ['update'] },
   kinds: ['Node', 'Pod'],
   keysOf,
+  watchRecords: (view, concerned) => {
+    const all = (): void => concerned(nodeNames(view));
+    const watcher = { events: all, skipped: all };
+    return watchAlways(store, evictionPolicyKey, `${evictionPolicyKey}\0`, watcher);
+  },
   allKeys: (view) => {
     const bound = view.list('Pod').map(({ spec }) => spec?.nodeName ?? '');
-    const nodes = view.list('Node').map(({ metadata }) => metadata?.name ?? '');
-    return [...new Set([...nodes, ...bound])].filter((name) => name !== '');
+    return [...new Set([...nodeNames(view), ...bound])].filter((name) => name !== '');
   },
-  reconcile: (view, key, moment) => reconcileEviction(view, records, key, moment),
+  reconcile: (view, key, moment) => reconcileEviction(view, store.view, key, moment),
 });

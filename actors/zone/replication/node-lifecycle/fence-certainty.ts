@@ -8,10 +8,10 @@ import { isPodTerminal } from '../../../kinds/pod/pod-status.ts';
 import {
   AWAITING_FENCE,
   FENCE_UNKNOWN,
-  fenceKey,
   isMarkedSingleWriter,
   isSingleWriter,
   isUnfenced,
+  leaseKeys,
 } from '../../../kinds/pod/single-writer.ts';
 
 /**
@@ -26,18 +26,14 @@ export function fenceCertainty(
   records: Pick<StoreView, 'get'>,
   isSaidOff: boolean,
 ): FenceCertainty {
-  if (!isSingleWriter(pod) || isPodTerminal(pod)) return 'ended';
-  if (!isSaidOff && (!isMarkedSingleWriter(pod) || isUnfenced(pod))) return 'unknown';
-  return records.get(fenceKey(node)) === undefined ? 'ended' : 'lease';
+  if (!isSingleWriter(pod) || isPodTerminal(pod) || isSaidOff) return 'ended';
+  if (!isMarkedSingleWriter(pod) || isUnfenced(pod)) return 'unknown';
+  return leaseKeys(node).some((key) => records.get(key) !== undefined) ? 'lease' : 'ended';
 }
 
-/** True while no peer may run single writers on this node. */
-export const noLease = (node: string): Compare => ({
-  target: 'create',
-  key: fenceKey(node),
-  is: '=',
-  to: 0,
-});
+/** True while no peer may run single writers under a lease on this node. */
+export const noLease = (node: string): readonly Compare[] =>
+  leaseKeys(node).map((key) => ({ target: 'create', key, is: '=', to: 0 }));
 
 /** The pod, with the reason why it is not replaced yet. */
 export function awaitingFence(

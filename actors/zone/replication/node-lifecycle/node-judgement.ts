@@ -1,7 +1,7 @@
 // Decides a node's Ready condition and taints from what the mesh says of its peer.
 //
-//          peer dead or left                 its turn (eviction-brake.ts)          tolerations over
-//   Ready ------------------> Unknown, NoSchedule ---------------> NoExecute ------------> its pods are gone
+//          peer dead or left                 its turn (eviction-brake.ts)          pod-fate.ts
+//   Ready ------------------> Unknown, NoSchedule ---------------> NoExecute ------------> its pods are replaced
 //     ^                              |                                 |
 //     +------------------------------+---------------------------------+  peer alive again
 
@@ -9,6 +9,7 @@ import type { Node, NodeCondition, Taint } from 'kubernetes-types/core/v1.d.ts';
 import type { MemberStatus } from '../../../../mesh/index.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import { withCondition } from '../../../kinds/meta/conditions.ts';
+import { withoutSilence } from './node-silence.ts';
 
 /** The taint of a node whose peer cannot be reached. */
 export const UNREACHABLE = 'node.kubernetes.io/unreachable';
@@ -85,7 +86,7 @@ export function lostNode(node: Node, nowMs: number, evicts: boolean, why = HELD)
     reason: REASON,
     message: evicts ? LOST : why,
   };
-  const lost = withReady(withUnknownPressures(node, nowMs), ready, taints, nowMs);
+  const lost = withReady(withUnknownPressures(withoutSilence(node), nowMs), ready, taints, nowMs);
   return evicts ? evictedNode(lost, nowMs) : lost;
 }
 
@@ -98,7 +99,8 @@ export function evictedNode(node: Node, nowMs: number): Node {
 }
 
 /** The node after its peer has returned. Conditions that the peer itself has reported stay. */
-export function returnedNode(node: Node, nowMs: number): Node {
+export function returnedNode(lost: Node, nowMs: number): Node {
+  const node = withoutSilence(lost);
   const taints = (node.spec?.taints ?? []).filter(({ key }) => key !== UNREACHABLE);
   const known = readyOf(node);
   if (known !== undefined && known.reason !== REASON) {

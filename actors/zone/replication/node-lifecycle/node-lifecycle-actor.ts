@@ -17,7 +17,7 @@ import type { NodeCase, Verdict } from './node-verdicts.ts';
 /** When a new leader has led for this long without hearing of a node's peer, the node counts as lost. */
 export const UNKNOWN_GRACE_MS = 10_000;
 /** A leader that has not heard from its quorum for longer than this decides nothing, since it may be cut off itself. */
-const STALE_LIMIT_MS = 1_500;
+export const STALE_LIMIT_MS = 1_500;
 const RETRY_MS = 250;
 const SOURCE = 'node-lifecycle';
 

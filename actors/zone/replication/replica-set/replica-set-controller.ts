@@ -17,13 +17,14 @@ import type { ObjectChange, ObjectView, ObjectWrite } from '../../../objects/obj
 import { matchesLabels, selectorOf } from '../../../kinds/values/label-selectors.ts';
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
 import { candidatesOf, claim } from '../ownership.ts';
-import { isPodActive, isPodTerminating } from '../../../kinds/pod/pod-status.ts';
+import { isPodLive, isPodTerminating, isSuperseded } from '../../../kinds/pod/pod-status.ts';
 import { isSingleWriter } from '../../../kinds/pod/single-writer.ts';
 import { createPods, LOOK_AGAIN_MS } from '../pod-creation.ts';
 import { podDeletion } from '../../../objects/pod-deletion.ts';
 import { podsNote } from '../pods-note.ts';
 import { deletionOrder } from './deletion-order.ts';
-import { podAvailability, replicaSetStatus } from './replica-set-status.ts';
+import { asReplacements, redundantPods } from './replacements.ts';
+import { hasCreationFailure, podAvailability, replicaSetStatus } from './replica-set-status.ts';
 
 /** The most pods that one transaction creates or deletes; the rest follows with the next one. */
 export const BURST_LIMIT = 100;
@@ -96,15 +97,19 @@ const failure = ({ kind, set: about }: Read, refusal: string): Note => ({
 function scale(
   view: ObjectView,
   found: Read,
-  active: readonly Pod[],
+  live: readonly Pod[],
   lingering: number,
   moment: Moment,
 ): Scaling {
   const { kind, set } = found;
-  const missing = (set.spec?.replicas ?? 1) - active.length;
+  const replicas = set.spec?.replicas ?? 1;
+  const active = live.filter((pod) => !isSuperseded(pod));
+  const superseded = live.filter(isSuperseded);
+  const missing = replicas - active.length;
   if (missing > 0) {
     const room = Math.min(Math.max(0, missing - lingering), BURST_LIMIT);
-    const wanted = Array.from({ length: room }, () => newPod(found, moment));
+    const fresh = Array.from({ length: room }, () => newPod(found, moment));
+    const wanted = asReplacements(fresh, superseded, active);
     const { pods: created, writes, refusal } = createPods(view, wanted, moment);
     const notes = [
       ...podsNote(kind, set, 'SuccessfulCreate', 'Created', created),
@@ -112,7 +117,12 @@ function scale(
     ];
     return { pods: [...active, ...created], writes, notes, refusal };
   }
-  const gone = deletionOrder(active, active).slice(0, Math.min(-missing, BURST_LIMIT));
+  const order = new Set([...redundantPods(active), ...deletionOrder(active, active)]);
+  // Superseded pods beyond the replicas would not stay even if their nodes returned.
+  const gone = [...[...order].slice(0, -missing), ...superseded.slice(replicas)].slice(
+    0,
+    BURST_LIMIT,
+  );
   const going = new Set(gone);
   return {
     pods: active.filter((pod) => !going.has(pod)),
@@ -139,7 +149,7 @@ export function reconcileReplicas(
     set,
     controllerReference(kind, set),
     set.spec?.selector,
-    candidatesOf(view, 'Pod', set).filter(isPodActive),
+    candidatesOf(view, 'Pod', set).filter(isPodLive),
   );
   // Ownership is written first. Otherwise, after a lost race, the set would delete another owner's pod.
   if (changed.length > 0) {
@@ -151,7 +161,7 @@ export function reconcileReplicas(
     .listOwnedBy('Pod', set.metadata?.uid ?? '')
     .filter((pod) => isSingleWriter(pod) && isPodTerminating(pod)).length;
   const scaling: Scaling = isEnding
-    ? { pods: owned, writes: [], notes: [] }
+    ? { pods: owned.filter((pod) => !isSuperseded(pod)), writes: [], notes: [] }
     : scale(view, found, owned, lingering, moment);
   const status = replicaSetStatus(set, scaling.pods, scaling.refusal, moment.nowMs);
   const writes = [...scaling.writes];
@@ -185,11 +195,17 @@ const controllerFor = (name: string, kind: SetKind): Controller => ({
     ResourceQuota: ['update-status'],
   },
   ...(kind === 'ReplicationController' && { awaits: [kind] }),
-  kinds: [kind, 'Pod'],
-  keysOf: (change, view) =>
-    change.kind === 'Pod'
-      ? keysOfPod(kind, change, view)
-      : [workKey(change.key.namespace, change.key.name)],
+  kinds: [kind, 'Pod', 'ResourceQuota'],
+  keysOf: (change, view) => {
+    const { namespace, name: changed } = change.key;
+    if (change.kind === 'Pod') return keysOfPod(kind, change, view);
+    if (change.kind !== 'ResourceQuota') return [workKey(namespace, changed)];
+    // A quota releases a lost pod a moment after its set has tried to replace it.
+    return view
+      .list(kind, namespace)
+      .filter(({ status }) => hasCreationFailure(status))
+      .map(({ metadata }) => workKey(namespace, metadata?.name));
+  },
   allKeys: (view) =>
     view.list(kind).map(({ metadata }) => workKey(metadata?.namespace, metadata?.name)),
   reconcile: (view, key, moment) => reconcileReplicas(view, kind, key, moment),

@@ -31,6 +31,9 @@ export function podAvailability(pod: Pod, minReadySeconds: number, nowMs: number
 
 const FAILURE = 'ReplicaFailure';
 
+export const hasCreationFailure = (status: Pick<ReplicaSetStatus, 'conditions'> = {}): boolean =>
+  findCondition(status.conditions, FAILURE) !== undefined;
+
 /** The first refusal stays in its words until all pods are there, since each attempt names another pod. */
 function conditionsOf(
   { status }: ReplicaSet,

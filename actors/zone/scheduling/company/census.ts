@@ -5,7 +5,7 @@
 
 import type { KindName, Stored } from '../../../kinds/kinds.ts';
 import { controllerOf } from '../../../kinds/meta/meta.ts';
-import { isPodActive, isPodHolding } from '../../../kinds/pod/pod-status.ts';
+import { isPodActive, isPodHolding, isSuperseded } from '../../../kinds/pod/pod-status.ts';
 import { matchesLabels } from '../../../kinds/values/label-selectors.ts';
 import type { Labels, Selector } from '../../../kinds/values/label-selectors.ts';
 import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
@@ -54,6 +54,9 @@ export interface Census {
 /** The most questions whose answers are kept; after that, the one that was not asked for longest is forgotten. */
 const QUESTIONS_LIMIT = 4_096;
 
+/** A superseded pod must not keep its own replacement out of its topology domain. */
+const isPresent = (pod: Pod): boolean => isPodHolding(pod) && !isSuperseded(pod);
+
 const ownerMark = (uid: string): string => `owner ${uid}`;
 
 /** Pods of a controller that have not ended and do not end. */
@@ -68,7 +71,7 @@ export const ownedBy = (uid: string): Question => ({
 
 /** Pods that are in all of these sets. `countsEnding` includes those that are being deleted. */
 export function inAll(sets: readonly PodSet[], countsEnding: boolean): Question {
-  const isCounted = countsEnding ? isPodHolding : isPodActive;
+  const isCounted = countsEnding ? isPresent : isPodActive;
   return {
     text: JSON.stringify([countsEnding, sets]),
     isAbout: (pod, labelsOf) => isCounted(pod) && sets.every((set) => isMeant(set, pod, labelsOf)),
@@ -160,6 +163,7 @@ const isAlike = (before: Pod, now: Pod): boolean =>
   nodeOf(before) === nodeOf(now) &&
   isPodActive(before) === isPodActive(now) &&
   isPodHolding(before) === isPodHolding(now) &&
+  isSuperseded(before) === isSuperseded(now) &&
   firmnessOf(before) === firmnessOf(now) &&
   JSON.stringify(before.metadata?.labels) === JSON.stringify(now.metadata?.labels);
 
@@ -173,7 +177,7 @@ export function createCensus(view: CensusView): Census {
 
   /** Counts the priority and the terms of a pod, or takes them away. */
   const hold = (pod: Pod, change: 1 | -1): void => {
-    if (!isPodHolding(pod)) return;
+    if (!isPresent(pod)) return;
     const firm = firmnessOf(pod);
     const count = (firmness.get(firm) ?? 0) + change;
     if (count === 0) firmness.delete(firm);

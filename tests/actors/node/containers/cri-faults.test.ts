@@ -200,6 +200,18 @@ describe('the cri driver with an engine in trouble', function () {
     assert.equal((await statusOf(id)).exit?.reason, 'DeadlineExceeded');
   });
 
+  it('sends SIGTERM to a single writer before its deadline while its engine is dead', async () => {
+    const { uid, id } = await start(harness.programs.runsUntilStopped);
+    await harness.until(async () => harness.isReady(await statusOf(id)));
+    await machine.engine.kill();
+    valueOf(await driver.setDeadline(uid, 10 * LIMIT_MS, { withinMs: 10 * LIMIT_MS, hooks: {} }));
+    await harness.until(async () => containedProcesses([id]).length === 0);
+    await machine.engine.start();
+    await harness.until(async () => (await statusOf(id)).state === 'exited');
+    const { exit } = await statusOf(id);
+    assert.deepEqual([exit?.exitCode, exit?.reason], [143, 'DeadlineExceeded']);
+  });
+
   it('kills a single writer at its deadline while its engine is dead and its fence was killed', async () => {
     const { uid, id } = await start(harness.programs.ignoresTerm);
     // A fence may take long to start: it is there before time counts.

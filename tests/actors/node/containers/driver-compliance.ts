@@ -89,11 +89,11 @@ export function valueOf<T>(result: Result<T>): T {
   return result.value;
 }
 
-/** `losesSandboxes`: whether its sandboxes can end unasked. */
+/** `losesSandboxes`: whether its sandboxes can end unasked. `hasShell`: whether its containers are real. */
 export function describeDriver(
   name: string,
   make: () => Promise<DriverHarness>,
-  { losesSandboxes = false } = {},
+  { losesSandboxes = false, hasShell = true } = {},
 ): void {
   describe(`the ${name} driver keeps the contract of container drivers`, () => {
     let harness: DriverHarness;
@@ -360,6 +360,36 @@ export function describeDriver(
       valueOf(await harness.settle(driver.startContainer(second)));
       assert.equal((await statusOf(second)).state, 'running');
     });
+
+    if (hasShell) {
+      it('runs the preStop hook and sends the stop signal before the deadline, without its peer', async () => {
+        const marker = `/tmp/skein-hook-${podConfig().uid}`;
+        const onTerm = `rm ${marker} && echo hook ran; exit 0`;
+        const { pod, id } = await start([
+          'sh',
+          '-c',
+          `trap "${onTerm}" TERM; echo ready; while :; do sleep 0.05; done`,
+        ]);
+        await untilReady(id);
+        const hooks = { main: { type: 'exec', command: ['sh', '-c', `: > ${marker}`] } } as const;
+        valueOf(await driver.setDeadline(pod.uid, 61_000, { withinMs: 60_000, hooks }));
+        await harness.crashPeer();
+        await untilState(id, 'exited');
+        const { exit, logPath } = await statusOf(id);
+        assert.deepEqual([exit?.exitCode, exit?.reason], [143, 'DeadlineExceeded']);
+        await harness.until(async () => readFileSync(logPath, 'utf8').includes('hook ran'));
+      });
+
+      it('kills at the deadline although the hook hangs and the stop signal is ignored', async () => {
+        const { pod, id } = await start(harness.programs.ignoresTerm);
+        await untilReady(id);
+        const hooks = { main: { type: 'exec', command: ['sleep', '1000'] } } as const;
+        valueOf(await driver.setDeadline(pod.uid, 2_000, { withinMs: 1_500, hooks }));
+        await untilState(id, 'exited');
+        const { exit } = await statusOf(id);
+        assert.deepEqual([exit?.exitCode, exit?.reason], [137, 'DeadlineExceeded']);
+      });
+    }
 
     if (!losesSandboxes) return;
 

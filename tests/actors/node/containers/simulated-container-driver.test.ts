@@ -49,7 +49,7 @@ async function makeHarness(): Promise<DriverHarness> {
   };
 }
 
-describeDriver('simulated', makeHarness, { losesSandboxes: true });
+describeDriver('simulated', makeHarness, { losesSandboxes: true, hasShell: false });
 
 describe('simulated containers', () => {
   it('crash by seed, and the same seed gives the same crashes', async () => {

@@ -1,11 +1,12 @@
 // The files by which a peer and its fence process talk, one set per pod, atomic and kept across restarts.
 //
 //   UID.json     written by the peer: the pod's deadline, and the IDs that identify its processes
-//   UID.fired    written by the fence: when it killed the pod
+//   UID.fired    written by the fence: when it began to stop the pod
 //   claim        written by the fence: the identity of its process
 
 import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { StopHook } from '../../driver/graceful-stop.ts';
 
 export interface FencedPod {
   /** By the clock of `sinceBootMs`. */
@@ -14,7 +15,22 @@ export interface FencedPod {
   readonly sandboxIds: readonly string[];
   /** The engine was asked to start a container and may do so late. Only the end of the sandbox can prevent that. */
   readonly isStarting: boolean;
+  /** A fence process of 0.2.0 ignores it. */
+  readonly graceful?: FencedStop | undefined;
 }
+
+/** How the pod is stopped before its deadline. */
+export interface FencedStop {
+  readonly withinMs: number;
+  /** The engine's CRI socket. */
+  readonly socket: string;
+  /** By container id. */
+  readonly hooks: Readonly<Record<string, StopHook>>;
+}
+
+/** From this time on, nothing of the pod may start. */
+export const stopsAtMs = ({ untilMs, graceful }: FencedPod): number =>
+  untilMs - (graceful?.withinMs ?? 0);
 
 export const CLAIM = 'claim';
 const ENDING = { pod: '.json', fired: '.fired' } as const;

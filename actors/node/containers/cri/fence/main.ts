@@ -1,6 +1,7 @@
 // The fence process: kills single-writer pods at their deadline, even if the peer and the engine are down.
 //
-//   each pod:   deadline set --renewed--> later deadline --passed--> containers killed, also new ones, until it is renewed
+//   each pod:   deadline set --renewed--> later deadline --near--> preStop hooks, stop signals
+//                --passed--> containers killed, also new ones, until it is renewed
 //
 // It is started in the directory of its files, and ends when no pod is left to guard. If it is killed, its standby starts another.
 
@@ -10,7 +11,8 @@ import { identityOf } from '../../keeper/process-identity.ts';
 import { writeRecord } from '../../keeper/record-file.ts';
 import { startStandby } from '../../keeper/standby.ts';
 import { outliveStrayErrors, tellStandardError } from '../../keeper/stray-errors.ts';
-import { CLAIM, fencedPods, readFencedPod, writeFired } from './fence-files.ts';
+import { stopGracefully } from './engine-stop.ts';
+import { CLAIM, fencedPods, readFencedPod, stopsAtMs, writeFired } from './fence-files.ts';
 import type { FencedPod } from './fence-files.ts';
 import { killContained } from './pod-processes.ts';
 
@@ -44,11 +46,12 @@ function look(): void {
     // Reads the file again at the last moment, because the deadline may have been extended.
     const pod = readIfWhole(uid);
     if (pod === undefined) continue;
-    if (pod.untilMs > nowMs) {
+    if (stopsAtMs(pod) > nowMs) {
       fired.delete(uid);
-      nextMs = Math.min(nextMs, pod.untilMs);
+      nextMs = Math.min(nextMs, stopsAtMs(pod));
     } else {
-      enforce(uid, pod);
+      enforce(uid, pod, nowMs);
+      if (pod.untilMs > nowMs) nextMs = Math.min(nextMs, pod.untilMs);
     }
   }
   if (uids.length > 0) busyAtMs = nowMs;
@@ -67,15 +70,23 @@ function readIfWhole(uid: string): FencedPod | undefined {
   }
 }
 
-function enforce(uid: string, { containerIds, sandboxIds, isStarting }: FencedPod): void {
-  // Written before the first process is killed, so that the peer knows the reason for each exit.
+function enforce(uid: string, pod: FencedPod, nowMs: number): void {
+  const { containerIds, sandboxIds, isStarting, untilMs, graceful } = pod;
+  const isFirst = !fired.has(uid);
+  fired.add(uid);
+  // Written before the first process is stopped, so that the peer knows the reason for each exit.
   try {
-    if (!fired.has(uid)) writeFired(directory, uid, Date.now());
+    if (isFirst) writeFired(directory, uid, Date.now());
   } catch {
     // The disk is full. The pod still ends, but the peer will not know why.
   }
-  fired.add(uid);
-  killContained(isStarting ? [...sandboxIds, ...containerIds] : containerIds);
+  if (untilMs <= nowMs) {
+    killContained(isStarting ? [...sandboxIds, ...containerIds] : containerIds);
+  } else if (isFirst && graceful !== undefined) {
+    for (const id of containerIds) {
+      stopGracefully(graceful.socket, id, graceful.hooks[id], untilMs).catch(tellStandardError);
+    }
+  }
 }
 
 /**

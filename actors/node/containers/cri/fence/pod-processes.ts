@@ -10,9 +10,16 @@ export function killContained(ids: readonly string[]): boolean {
   for (let look = 0; look < LOOKS; look++) {
     const left = containedProcesses(ids);
     if (left.length === 0) return look > 0;
-    for (const pid of left) kill(pid);
+    for (const pid of left) kill(pid, 'SIGKILL');
   }
   return true;
+}
+
+/** Sends SIGTERM to the container's first process, which is the one whose parent is outside. */
+export function terminateContained(id: string): void {
+  const pids = containedProcesses([id]);
+  for (const pid of pids)
+    if (!pids.includes(Number(statusOf(String(pid))?.[1]))) kill(pid, 'SIGTERM');
 }
 
 export function containedProcesses(ids: readonly string[]): readonly number[] {
@@ -47,19 +54,22 @@ function controlGroups(pid: string): string {
   }
 }
 
-/** A zombie only waits for its parent. */
-function isDead(pid: string): boolean {
+/** The fields of /proc/PID/stat from the state on; undefined when the process has ended. */
+function statusOf(pid: string): readonly string[] | undefined {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
-    return /^[ZX]/.test(stat.slice(stat.lastIndexOf(')') + 2));
+    return stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   } catch {
-    return true;
+    return undefined;
   }
 }
 
-function kill(pid: number): void {
+/** A zombie only waits for its parent. */
+const isDead = (pid: string): boolean => /^[ZX]/.test(statusOf(pid)?.[0] ?? 'X');
+
+function kill(pid: number, signal: NodeJS.Signals): void {
   try {
-    process.kill(pid, 'SIGKILL');
+    process.kill(pid, signal);
   } catch {
     // The process has ended meanwhile.
   }

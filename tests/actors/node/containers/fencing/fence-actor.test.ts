@@ -134,7 +134,7 @@ describe('the lease of single writers', () => {
     await zone.until('it runs', () => started.answer()?.ok === true);
     await zone.run(3_210);
     peer.cut(true);
-    await zone.until('it has ended', () => running() === 0, 5_000);
+    await zone.until('it has ended', () => running() === 0, 12_000);
     assert.notEqual(zone.memory.view.get(fenceKey(node)), undefined);
     await zone.until('so does the lease', () => zone.memory.view.get(fenceKey(node)) === undefined);
     const next = pod(true);
@@ -158,15 +158,15 @@ describe('the lease of single writers', () => {
     await write(writer);
     const started = start(writer);
     await zone.until('it starts', () => started.answer()?.ok === true);
-    assert.ok(deadlinesMs.every((ms) => ms > 3_900 && ms < 4_000));
+    assert.ok(deadlinesMs.every((ms) => ms > 15_600 && ms < 15_700));
     sleepOnRenewal(2_500);
     const before = deadlinesMs.length;
     await zone.until('it was renewed', () => deadlinesMs.length > before);
-    assert.ok(deadlinesMs.at(-1)! < 1_500, 'what was slept is gone from the lease');
-    sleepOnRenewal(4_500);
+    assert.ok(deadlinesMs.at(-1)! < 13_200, 'what was slept is gone from the lease');
+    sleepOnRenewal(12_000);
     const after = deadlinesMs.length;
     await zone.until('it was renewed twice', () => deadlinesMs.length > after);
-    assert.ok(deadlinesMs.at(-1)! > 3_900, 'an answer that came too late is worth nothing');
+    assert.ok(deadlinesMs.at(-1)! > 15_600, 'an answer that came too late is worth nothing');
   });
 
   it('of another peer of that name is waited for', async () => {
@@ -212,7 +212,7 @@ describe('the lease of single writers', () => {
     await zone.run(30_000);
     assert.equal(running(), 1, 'it goes on');
     peer.cut(true);
-    await zone.until('it has ended', () => running() === 0, 5_000);
+    await zone.until('it has ended', () => running() === 0, 12_000);
   });
 
   it('lets nothing start that an earlier life made, before it is made again', async () => {

@@ -1,0 +1,62 @@
+// Stops a container gracefully for the fence process, through the engine's CRI socket.
+//
+// The two calls are encoded by hand, because a gRPC library would be a hundred times the size of the fence.
+
+import { connect } from 'node:http2';
+import type { StopHook } from '../../driver/graceful-stop.ts';
+import { sinceBootMs } from '../../keeper/deadline.ts';
+import { runStopHook } from '../../keeper/stop-hook.ts';
+import { killContained, terminateContained } from './pod-processes.ts';
+
+/** `killAtMs` is by `sinceBootMs`. Without the engine, an exec hook is skipped and the stop signal is SIGTERM. */
+export async function stopGracefully(
+  socket: string,
+  id: string,
+  hook: StopHook | undefined,
+  killAtMs: number,
+): Promise<void> {
+  const withinMs = killAtMs - sinceBootMs();
+  setTimeout(() => killContained([id]), withinMs);
+  const timeout = Math.ceil(withinMs / 1_000);
+  await runStopHook(hook, withinMs, (command) =>
+    call(socket, 'ExecSync', [text(1, id), ...command.map((arg) => text(2, arg)), int(3, timeout)]),
+  );
+  const isStopped = await call(socket, 'StopContainer', [text(1, id), int(2, timeout)]);
+  if (!isStopped) terminateContained(id);
+}
+
+const varint = (value: number): readonly number[] =>
+  value < 128 ? [value] : [(value & 127) | 128, ...varint(value >>> 7)];
+
+const int = (field: number, value: number): Buffer => Buffer.from([field << 3, ...varint(value)]);
+
+function text(field: number, value: string): Buffer {
+  const bytes = Buffer.from(value);
+  return Buffer.concat([Buffer.from([(field << 3) | 2, ...varint(bytes.length)]), bytes]);
+}
+
+/** A unary gRPC call. Resolves with whether it succeeded. */
+async function call(socket: string, method: string, fields: readonly Buffer[]): Promise<boolean> {
+  const message = Buffer.concat(fields);
+  const prefix = Buffer.alloc(5);
+  prefix.writeUInt32BE(message.length, 1);
+  const session = connect('http://localhost', { path: socket } as object).on('error', () => {});
+  const isOk = await new Promise<boolean>((resolve) => {
+    session
+      .request({
+        ':method': 'POST',
+        ':path': `/runtime.v1.RuntimeService/${method}`,
+        'content-type': 'application/grpc',
+        te: 'trailers',
+      })
+      .on('trailers', (trailers: Record<string, string>) =>
+        resolve(trailers['grpc-status'] === '0'),
+      )
+      .on('error', () => resolve(false))
+      .on('close', () => resolve(false))
+      .resume()
+      .end(Buffer.concat([prefix, message]));
+  });
+  session.destroy();
+  return isOk;
+}

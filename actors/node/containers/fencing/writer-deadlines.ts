@@ -1,0 +1,126 @@
+// The single writers of this node: which of them need a deadline, and how it is set or lifted.
+
+import type { Container, Pod } from 'kubernetes-types/core/v1.d.ts';
+import { speaks } from '../../../../consensus/index.ts';
+import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import type { Result } from '../../../../runtime/index.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
+import { withCondition } from '../../../kinds/meta/conditions.ts';
+import { timestamp } from '../../../kinds/meta/meta.ts';
+import { lastingContainers } from '../../../kinds/pod/lasting-containers.ts';
+import {
+  FENCED,
+  isExemptFromLease,
+  isMarkedSingleWriter,
+  LOCAL_VOLUME,
+  RUNS_ON_PEER,
+  runsOnFormerPeer,
+} from '../../../kinds/pod/single-writer.ts';
+import type { Objects } from '../../../objects/objects.ts';
+import { writesToMovableVolume } from '../../../objects/pod-admission/volume-writer.ts';
+import { localVolumesOf } from '../../../objects/storage/local-claims.ts';
+import { isProvisionedHere } from '../../../objects/volume-claims.ts';
+import type { ContainerDriver } from '../driver/container-driver.ts';
+import type { StopHook } from '../driver/graceful-stop.ts';
+import { graceMsOf } from '../pod/pod-life.ts';
+import { lookTarget } from '../pod/prober.ts';
+import type { HeldLease, LeaseSource } from './writer-lease.ts';
+
+export interface FenceArgs extends LeaseSource {
+  readonly objects: Objects;
+  readonly driver: Pick<ContainerDriver, 'setDeadline' | 'containers'>;
+  /** Milliseconds on a clock that continues during suspension; only differences have a meaning. */
+  readonly sinceBootMs: () => number;
+}
+
+/** The most time that may pass until the engine reads the clock itself. */
+const SLACK_MS = 50;
+
+export const uidOf = ({ metadata }: Readonly<Pod>): string => metadata?.uid ?? '';
+
+export const writersHere = ({ objects, node, peer }: FenceArgs): readonly Stored<'Pod'>[] =>
+  objects.view
+    .podsOnNode(node)
+    .filter((pod) => isMarkedSingleWriter(pod) && !runsOnFormerPeer(pod, peer));
+
+/** The writers that run under the lease, as far as the zone knows. */
+export const leasedWriters = (args: FenceArgs): readonly Stored<'Pod'>[] =>
+  writersHere(args).filter((pod) => !isExemptFromLease(pod));
+
+/**
+ * Whether the pod runs without a lease, or may as soon as the zone knows. A pod that also writes to a movable volume may
+ * not, because such a volume moves when the lease ends.
+ */
+export const needsNoLease = ({ objects, store }: FenceArgs, pod: Stored<'Pod'>): boolean =>
+  isExemptFromLease(pod) ||
+  (speaks(store.view, 'unfenced-local-writers') &&
+    localVolumesOf(objects.view, pod).some(isProvisionedHere) &&
+    !writesToMovableVolume(objects.view, pod));
+
+/** Commits that nothing kills the pod if its node is lost, so that the zone never replaces it by itself. */
+export async function commitUnfenced(
+  { objects, node, peer }: FenceArgs,
+  pod: Stored<'Pod'>,
+  { reason, cause }: { readonly reason: string; readonly cause: string },
+  nowMs: number,
+): Promise<Result<void>> {
+  const message = `${cause}: if node ${node} is lost, it is not replaced until somebody deletes it by force`;
+  const unfenced = { type: FENCED, status: 'False', reason, message };
+  const holder = { type: RUNS_ON_PEER, status: 'True', message: peer };
+  const marked = withCondition(pod.status?.conditions, unfenced, timestamp(nowMs));
+  const conditions = [...withCondition(marked, holder, timestamp(nowMs))];
+  const object = { ...pod, status: { ...pod.status, conditions } };
+  const written = await objects.write([{ type: 'update', kind: 'Pod', object }]);
+  return written.ok ? ok(undefined) : written;
+}
+
+/** Lifts the deadline, but only after the commit: until then the zone takes a missing lease as proof that the pod ended. */
+export async function liftDeadline(
+  args: FenceArgs,
+  pod: Stored<'Pod'>,
+  nowMs: number,
+): Promise<Result<void>> {
+  if (!isExemptFromLease(pod)) {
+    const why = { reason: LOCAL_VOLUME, cause: 'its volume is local, so it runs without a lease' };
+    const committed = await commitUnfenced(args, pod, why, nowMs);
+    if (!committed.ok) return committed;
+  }
+  return args.driver.setDeadline(uidOf(pod), undefined);
+}
+
+/**
+ * Passes the remaining time of the lease to the engine, even if nothing is left. If this process was paused in
+ * between, the engine got too much time, so the call is repeated.
+ */
+export async function setDeadline(
+  args: FenceArgs,
+  { killAtMs, stopWithinMs }: Pick<HeldLease, 'killAtMs' | 'stopWithinMs'>,
+  pod: Stored<'Pod'>,
+): Promise<Result<void>> {
+  const graceful = { withinMs: Math.min(stopWithinMs, graceMsOf(pod)), hooks: stopHooksOf(pod) };
+  for (;;) {
+    const nowMs = args.sinceBootMs();
+    const leftMs = killAtMs - nowMs;
+    const set = args.driver.setDeadline(uidOf(pod), Math.max(0, leftMs), graceful);
+    if (args.sinceBootMs() - nowMs > SLACK_MS) continue;
+    if (leftMs > 0) return set;
+    return failed(new SkeinError('unavailable', 'the lease was renewed too late'));
+  }
+}
+
+const stopHooksOf = (pod: Readonly<Pod>): Readonly<Record<string, StopHook>> =>
+  Object.fromEntries(
+    lastingContainers(pod.spec).flatMap((container) => {
+      const hook = stopHookOf(container, pod.status?.podIP ?? '');
+      return hook === undefined ? [] : [[container.name, hook]];
+    }),
+  );
+
+function stopHookOf(container: Container, address: string): StopHook | undefined {
+  const { exec, httpGet, sleep } = container.lifecycle?.preStop ?? {};
+  if (exec !== undefined) return { type: 'exec', command: exec.command ?? [] };
+  if (sleep !== undefined) return { type: 'sleep', ms: sleep.seconds * 1_000 };
+  if (httpGet === undefined) return undefined;
+  const target = lookTarget({ httpGet }, 0, container, '', { address, ports: [] });
+  return target.ok && target.value.type === 'http' ? target.value : undefined;
+}

@@ -1,0 +1,93 @@
+// What the leader records on a lost Node about its silence, and how long each of its pods waits. Pure.
+//
+// The leader measures the silence on its monotonic clock, and only while it has a quorum. So neither a jump of a wall
+// clock nor an outage of the whole zone brings a deletion forward.
+
+import type { Node, Pod } from 'kubernetes-types/core/v1.d.ts';
+import { controllerOf } from '../../../kinds/meta/meta.ts';
+import { isPodTerminal } from '../../../kinds/pod/pod-status.ts';
+import { isSingleWriter, SINGLE_WRITER } from '../../../kinds/pod/single-writer.ts';
+import type { EvictionPolicy } from '../../../objects/eviction-policy.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import { localVolumesOf } from '../../../objects/storage/local-claims.ts';
+
+const KERNEL_RESPONDS = 'skein.dev/kernel-responds';
+const SILENT_SECONDS = 'skein.dev/silent-seconds';
+
+export interface Silence {
+  /** Undefined until the leader has probed the machine. */
+  readonly kernelResponds: boolean | undefined;
+  /** The node has been silent for at least this long. It advances only when a pod's wait is over. */
+  readonly seconds: number;
+}
+
+export function silenceOf({ metadata }: Readonly<Node>): Silence {
+  const responds = metadata?.annotations?.[KERNEL_RESPONDS];
+  return {
+    kernelResponds: responds === undefined ? undefined : responds === 'true',
+    seconds: Number(metadata?.annotations?.[SILENT_SECONDS]) || 0,
+  };
+}
+
+export const withSilence = (node: Node, { kernelResponds, seconds }: Silence): Node => ({
+  ...node,
+  metadata: {
+    ...node.metadata,
+    annotations: {
+      ...node.metadata?.annotations,
+      [KERNEL_RESPONDS]: String(kernelResponds),
+      [SILENT_SECONDS]: String(seconds),
+    },
+  },
+});
+
+export function withoutSilence(node: Node): Node {
+  if (node.metadata?.annotations === undefined) return node;
+  const { [KERNEL_RESPONDS]: _, [SILENT_SECONDS]: __, ...annotations } = node.metadata.annotations;
+  return { ...node, metadata: { ...node.metadata, annotations } };
+}
+
+/** What happens to a pod of a silent node that has no toleration for it. */
+export interface LossHandling {
+  /**
+   * What lets its replacement start. `supersede`: a condition, while the pod stays. `delete`: its deletion, because the
+   * replacement needs its name or its volume. `none`: nothing before `deleteAfterSeconds`.
+   */
+  readonly replacement: 'supersede' | 'delete' | 'none';
+  /** Infinity for never. */
+  readonly deleteAfterSeconds: number;
+}
+
+const REPLICA_OWNERS: ReadonlySet<string> = new Set(['ReplicaSet', 'ReplicationController']);
+
+export function lossHandling(
+  view: Pick<ObjectView, 'get'>,
+  pod: Readonly<Pod>,
+  policy: EvictionPolicy,
+  { kernelResponds = true }: Pick<Silence, 'kernelResponds'>,
+): LossHandling {
+  if (localVolumesOf(view, pod).length > 0) {
+    return { replacement: 'none', deleteAfterSeconds: Infinity };
+  }
+  const minimum = kernelResponds ? policy.deleteRespondingAfterSeconds : 0;
+  const after = (seconds: number, replacement: LossHandling['replacement']): LossHandling => ({
+    replacement,
+    deleteAfterSeconds: Math.max(seconds, minimum),
+  });
+  const owner = controllerOf(pod)?.kind;
+  if (owner === undefined) return after(policy.deleteUnmanagedAfterSeconds, 'none');
+  // Its lease protects it: it is deleted only after its containers have ended.
+  if (isSingleWriter(pod) && !isPodTerminal(pod)) {
+    return { replacement: 'none', deleteAfterSeconds: 0 };
+  }
+  if (owner === 'Job') return after(policy.deleteJobAfterSeconds, 'none');
+  if (isPodTerminal(pod)) return after(policy.deleteAfterSeconds, 'none');
+  if (hasWaivedFencing(pod, owner)) return after(policy.deleteAfterSeconds, 'delete');
+  return after(policy.deleteAfterSeconds, REPLICA_OWNERS.has(owner) ? 'supersede' : 'none');
+}
+
+/** Whether it would be a single writer, but its user asked for a faster replacement instead. */
+const hasWaivedFencing = ({ metadata, spec }: Readonly<Pod>, owner: string): boolean =>
+  metadata?.annotations?.[SINGLE_WRITER] === 'false' &&
+  (owner === 'StatefulSet' ||
+    (spec?.volumes ?? []).some((one) => (one.persistentVolumeClaim ?? one.iscsi) !== undefined));

@@ -1,0 +1,99 @@
+// Decides for one pod whether it stays on its node, is superseded, or is due for eviction. Pure.
+
+import type { Node, Pod, Taint } from 'kubernetes-types/core/v1.d.ts';
+import { findCondition } from '../../../kinds/meta/conditions.ts';
+import { parseTimestamp } from '../../../kinds/meta/meta.ts';
+import { isPodReady, isPodTerminating, isSuperseded } from '../../../kinds/pod/pod-status.ts';
+import { runsOnFormerPeer } from '../../../kinds/pod/single-writer.ts';
+import { tolerates } from '../../../kinds/pod/tolerations.ts';
+import type { EvictionPolicy } from '../../../objects/eviction-policy.ts';
+import { peerOfNode } from '../../../objects/node-member.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import { OUT_OF_SERVICE } from '../../../objects/storage/volume-holders.ts';
+import { isLost, lostSinceMs, UNREACHABLE } from './node-judgement.ts';
+import { lossHandling, silenceOf } from './node-silence.ts';
+import { evictionDueMs } from './tolerance.ts';
+
+/** After its node has returned, a superseded pod has this long to become ready. Its replacement serves meanwhile. */
+const RECOVERY_TIMEOUT_MS = 60_000;
+
+export interface PodFate {
+  readonly pod: Pod;
+  readonly action: 'stay' | 'supersede' | 'evict';
+  /** When the action changes unless something else does. Infinity for never. */
+  readonly changesInMs: number;
+}
+
+export interface NodeSituation {
+  readonly view: Pick<ObjectView, 'get'>;
+  /** Undefined when the Node was deleted. */
+  readonly node: Node | undefined;
+  readonly policy: EvictionPolicy;
+  readonly nowMs: number;
+}
+
+export const isDeclaredOff = (node: Node | undefined): boolean =>
+  (node?.spec?.taints ?? []).some(({ key }) => key === OUT_OF_SERVICE);
+
+/** Whether no peer that the zone can reach would end the pod. */
+export const isUnattended = (pod: Pod, node: Node | undefined): boolean =>
+  node === undefined || isLost(node) || runsOnFormerPeer(pod, peerOfNode(node));
+
+export function fateOf(pod: Pod, situation: NodeSituation): PodFate {
+  const { node, nowMs } = situation;
+  const evict: PodFate = { pod, action: 'evict', changesInMs: Infinity };
+  if (node === undefined || runsOnFormerPeer(pod, peerOfNode(node))) return evict;
+  if (isPodTerminating(pod)) return isLost(node) ? evict : { ...evict, action: 'stay' };
+  const taints = node.spec?.taints ?? [];
+  // The policy handles this taint, unless the pod has a toleration for it.
+  const byPolicy = taints.find((taint) => isLossTaint(taint) && !isTolerated(pod, taint));
+  const others = taints.filter((taint) => taint !== byPolicy);
+  const dueInMs = evictionDueMs(pod, others, nowMs) - nowMs;
+  if (dueInMs <= 0) return evict;
+  const fate = isLost(node)
+    ? fateOnLostNode(pod, node, byPolicy !== undefined, situation)
+    : fateOnLiveNode(pod, node, nowMs);
+  return { ...fate, changesInMs: Math.min(fate.changesInMs, dueInMs) };
+}
+
+const isLossTaint = ({ key, effect }: Taint): boolean =>
+  key === UNREACHABLE && effect === 'NoExecute';
+
+const isTolerated = ({ spec }: Pod, taint: Taint): boolean =>
+  (spec?.tolerations ?? []).some((toleration) => tolerates(toleration, taint));
+
+/** A clock that was set back gives no more time. */
+const remainingMs = (totalMs: number, sinceMs: number | undefined, nowMs: number): number =>
+  totalMs - Math.abs(nowMs - (sinceMs ?? -Infinity));
+
+function fateOnLostNode(
+  pod: Pod,
+  node: Node,
+  doesPolicyApply: boolean,
+  { view, policy, nowMs }: NodeSituation,
+): PodFate {
+  const unchanged: PodFate = {
+    pod,
+    action: isSuperseded(pod) ? 'supersede' : 'stay',
+    changesInMs: Infinity,
+  };
+  if (!doesPolicyApply) return unchanged;
+  const silence = silenceOf(node);
+  const { replacement, deleteAfterSeconds } = lossHandling(view, pod, policy, silence);
+  if (isDeclaredOff(node) || silence.seconds >= deleteAfterSeconds) {
+    return { ...unchanged, action: 'evict' };
+  }
+  if (replacement === 'none') return unchanged;
+  const delayMs = silence.kernelResponds === false ? 0 : policy.replacementDelaySeconds * 1_000;
+  const changesInMs = remainingMs(delayMs, lostSinceMs(node), nowMs);
+  if (changesInMs > 0) return { ...unchanged, changesInMs };
+  return { ...unchanged, action: replacement === 'delete' ? 'evict' : 'supersede' };
+}
+
+function fateOnLiveNode(pod: Pod, node: Node, nowMs: number): PodFate {
+  const returned = findCondition(node.status?.conditions, 'Ready')?.lastTransitionTime;
+  const changesInMs = remainingMs(RECOVERY_TIMEOUT_MS, parseTimestamp(returned), nowMs);
+  return isSuperseded(pod) && !isPodReady(pod) && changesInMs > 0
+    ? { pod, action: 'supersede', changesInMs }
+    : { pod, action: 'stay', changesInMs: Infinity };
+}

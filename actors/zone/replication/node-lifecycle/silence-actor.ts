@@ -1,0 +1,197 @@
+// Measures at the leader how long lost nodes have been silent and whether their kernels respond, and rate-limits deletions.
+//
+//   peer suspected --> kernel probed each second --> node lost: result written on the Node
+//   a pod's wait is over, and the rate limit allows it --> the silence written on the Node --> eviction controller deletes
+
+import { speaks } from '../../../../consensus/index.ts';
+import type { Store } from '../../../../consensus/index.ts';
+import type { Member, Mesh } from '../../../../mesh/index.ts';
+import { unreachable } from '../../../../runtime/index.ts';
+import type { Actor, Context } from '../../../../runtime/index.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
+import { evictionPolicy } from '../../../objects/eviction-policy.ts';
+import type { ObjectChange, Objects } from '../../../objects/objects.ts';
+import { isLost } from './node-judgement.ts';
+import { STALE_LIMIT_MS } from './node-lifecycle-actor.ts';
+import { lossHandling, silenceOf, withSilence } from './node-silence.ts';
+import type { Silence } from './node-silence.ts';
+
+const PROBE_INTERVAL_MS = 1_000;
+/** For lost nodes on which no pod waits: the policy may change, or a pod may be bound to one by name. */
+const IDLE_INTERVAL_MS = 10_000;
+/** A kernel that has responded counts as silent after this many probes in a row have failed. */
+const FAILED_PROBES_LIMIT = 3;
+
+/** Resolves with whether the kernel of the member's machine responds. Never rejects. */
+export type ProbeKernel = (member: Member) => Promise<boolean>;
+
+export interface SilenceArguments {
+  readonly store: Pick<Store, 'view' | 'status' | 'onStatus'>;
+  readonly objects: Objects;
+  readonly mesh: Pick<Mesh, 'memberNamed' | 'onMember'>;
+  readonly probeKernel: ProbeKernel;
+}
+
+export type SilenceMessage =
+  | { readonly type: 'check' }
+  | { readonly type: 'probed'; readonly node: SilentNode; readonly responds: boolean }
+  | { readonly type: 'written'; readonly node: SilentNode };
+
+/** Times are monotonic. */
+interface SilentNode {
+  /** Undefined while its peer is only suspected. */
+  lostAtMs: number | undefined;
+  kernelResponds: boolean | undefined;
+  failedProbes: number;
+  /** Infinity while a probe runs. */
+  nextProbeMs: number;
+  isWriting: boolean;
+}
+
+interface SilenceState {
+  readonly args: SilenceArguments;
+  nodes: ReadonlyMap<string, SilentNode>;
+  /** When the pods of a node were last released for deletion. */
+  releasedAtMs: number;
+  readonly unsubscribe: () => void;
+}
+
+type SilenceContext = Context<SilenceMessage>;
+
+/** Runs on every peer, but acts only on the leader's. */
+export const silenceActor: Actor<SilenceMessage, SilenceState, SilenceArguments> = {
+  start: (args, ctx) => {
+    const wake = (): void => ctx.self.tell({ type: 'check' });
+    const stops = [
+      args.store.onStatus(wake),
+      args.mesh.onMember((event) => {
+        if (event.type === 'status') wake();
+      }),
+      args.objects.view.watch(['Node'], (change) => {
+        const { object = {}, previous = {} } = change as ObjectChange<'Node'>;
+        if (isLost(object) !== isLost(previous)) wake();
+      }),
+    ];
+    wake();
+    const unsubscribe = (): void => stops.forEach((stop) => stop());
+    return { args, nodes: new Map(), releasedAtMs: -Infinity, unsubscribe };
+  },
+  receive: (state, message, ctx) => {
+    switch (message.type) {
+      case 'check':
+        check(state, ctx);
+        return state;
+      case 'probed':
+        recordProbe(message.node, message.responds, ctx);
+        return state;
+      case 'written':
+        // After a failure, the next check writes again.
+        message.node.isWriting = false;
+        return state;
+      default:
+        return unreachable(message);
+    }
+  },
+  stopped: (state) => state.unsubscribe(),
+};
+
+function recordProbe(node: SilentNode, responds: boolean, ctx: SilenceContext): void {
+  const before = node.kernelResponds;
+  node.failedProbes = responds ? 0 : node.failedProbes + 1;
+  node.kernelResponds = responds || (before === true && node.failedProbes < FAILED_PROBES_LIMIT);
+  node.nextProbeMs = ctx.clock.monotonicMs() + PROBE_INTERVAL_MS / 2;
+  if (node.kernelResponds !== before) ctx.self.tell({ type: 'check' });
+}
+
+function check(state: SilenceState, ctx: SilenceContext): void {
+  const { store, objects, mesh } = state.args;
+  const { role, staleMs } = store.status();
+  const known = state.nodes;
+  const nodes = new Map<string, SilentNode>();
+  state.nodes = nodes;
+  if (role !== 'leader') return;
+  if (staleMs > STALE_LIMIT_MS) return ctx.after('check', PROBE_INTERVAL_MS, { type: 'check' });
+  let isWaiting = false;
+  for (const node of objects.view.list('Node')) {
+    const name = node.metadata?.name ?? '';
+    const member = mesh.memberNamed(name);
+    if (member?.status === 'alive' || (member === undefined && !isLost(node))) continue;
+    const silent = known.get(name) ?? newSilentNode(node);
+    nodes.set(name, silent);
+    if (!speaks(store.view, 'eviction-policy')) continue;
+    if (checkNode(state, node, silent, member, ctx)) isWaiting = true;
+  }
+  if (nodes.size === 0) return;
+  ctx.after('check', isWaiting ? PROBE_INTERVAL_MS : IDLE_INTERVAL_MS, { type: 'check' });
+}
+
+const newSilentNode = (node: Stored<'Node'>): SilentNode => ({
+  lostAtMs: undefined,
+  kernelResponds: silenceOf(node).kernelResponds,
+  failedProbes: 0,
+  nextProbeMs: -Infinity,
+  isWriting: false,
+});
+
+/** Returns whether a pod of the node still waits. */
+function checkNode(
+  state: SilenceState,
+  node: Stored<'Node'>,
+  silent: SilentNode,
+  member: Member | undefined,
+  ctx: SilenceContext,
+): boolean {
+  const { store, objects } = state.args;
+  const nowMs = ctx.clock.monotonicMs();
+  const stored = silenceOf(node);
+  // A new leader continues from the silence that its predecessor has recorded.
+  if (isLost(node)) silent.lostAtMs ??= nowMs - stored.seconds * 1_000;
+  const policy = evictionPolicy(store.view);
+  const waits = objects.view
+    .podsOnNode(node.metadata?.name ?? '')
+    .map((pod) => lossHandling(objects.view, pod, policy, silent).deleteAfterSeconds)
+    .filter((seconds) => seconds > stored.seconds && seconds !== Infinity);
+  if (waits.length === 0 && stored.kernelResponds === silent.kernelResponds) return false;
+  if (nowMs >= silent.nextProbeMs) probe(state, silent, member, ctx);
+  const { lostAtMs, kernelResponds, isWriting } = silent;
+  if (!isLost(node) || lostAtMs === undefined || kernelResponds === undefined || isWriting) {
+    return true;
+  }
+  const over = waits.filter((seconds) => lostAtMs + seconds * 1_000 <= nowMs);
+  if (over.length > 0 && nowMs >= state.releasedAtMs + 60_000 / policy.nodesPerMinute) {
+    state.releasedAtMs = nowMs;
+    write(state, node, silent, { kernelResponds, seconds: Math.max(...over) }, ctx);
+  } else if (kernelResponds !== stored.kernelResponds) {
+    write(state, node, silent, { kernelResponds, seconds: stored.seconds }, ctx);
+  }
+  return true;
+}
+
+function probe(
+  { args }: SilenceState,
+  node: SilentNode,
+  member: Member | undefined,
+  ctx: SilenceContext,
+): void {
+  node.nextProbeMs = Infinity;
+  ctx.run(
+    async () => member !== undefined && (await args.probeKernel(member)),
+    (outcome) => ({ type: 'probed', node, responds: outcome.ok && outcome.value }),
+  );
+}
+
+function write(
+  { args }: SilenceState,
+  node: Stored<'Node'>,
+  silent: SilentNode,
+  silence: Silence,
+  ctx: SilenceContext,
+): void {
+  silent.isWriting = true;
+  ctx.log.info('a lost node is silent', { node: node.metadata?.name, ...silence });
+  const update = { type: 'update', kind: 'Node', object: withSilence(node, silence) } as const;
+  ctx.run(
+    () => args.objects.write([update], undefined, { type: 'leader' }),
+    () => ({ type: 'written', node: silent }),
+  );
+}

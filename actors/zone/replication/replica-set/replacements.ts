@@ -1,0 +1,51 @@
+// Pairs superseded pods with their replacements, and chooses which of a pair goes when the node returns. Pure.
+
+import type { Pod } from 'kubernetes-types/core/v1.d.ts';
+import { isPodReady } from '../../../kinds/pod/pod-status.ts';
+
+/** On a replacement: the uid of the original. The replacement of a replacement names the same original. */
+const REPLACES = 'skein.dev/replaces';
+
+const isReplacement = ({ metadata }: Pod): boolean =>
+  metadata?.annotations?.[REPLACES] !== undefined;
+
+const originalOf = ({ metadata }: Pod): string =>
+  metadata?.annotations?.[REPLACES] ?? metadata?.uid ?? '';
+
+/** Marks the first of the new pods as replacements, one for each superseded pod. */
+export function asReplacements(
+  created: readonly Pod[],
+  superseded: readonly Pod[],
+  active: readonly Pod[],
+): readonly Pod[] {
+  const replaced = new Set(active.map(originalOf));
+  const originals = superseded
+    .map(originalOf)
+    .sort((a, b) => Number(replaced.has(a)) - Number(replaced.has(b)));
+  return created.map((pod, at) => {
+    const original = originals[at];
+    if (original === undefined) return pod;
+    const annotations = { ...pod.metadata?.annotations, [REPLACES]: original };
+    return { ...pod, metadata: { ...pod.metadata, annotations } };
+  });
+}
+
+/** A ready pod is preferred, then the original, then the older replacement. */
+const byPreference = (a: Pod, b: Pod): number =>
+  Number(isPodReady(b)) - Number(isPodReady(a)) ||
+  Number(isReplacement(a)) - Number(isReplacement(b)) ||
+  Date.parse(a.metadata?.creationTimestamp ?? '') - Date.parse(b.metadata?.creationTimestamp ?? '');
+
+/** The pods that are no longer needed because a preferred pod stands for the same original. */
+export function redundantPods(active: readonly Pod[]): readonly Pod[] {
+  const replaced = new Set(active.filter(isReplacement).map(originalOf));
+  const kept = new Set<string>();
+  return active
+    .filter((pod) => replaced.has(originalOf(pod)))
+    .sort(byPreference)
+    .filter((pod) => {
+      const isRedundant = kept.has(originalOf(pod));
+      kept.add(originalOf(pod));
+      return isRedundant;
+    });
+}

@@ -1,0 +1,29 @@
+// The probe of a silent peer's kernel. Real machines that answer or not are in tests/torture/containers.test.ts.
+
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+import type { AddressInfo } from 'node:net';
+import { probeKernelByTcp } from '../../../../actors/zone/replication/node-lifecycle/tcp-kernel-probe.ts';
+
+const probe = (addresses: readonly string[]): Promise<boolean> =>
+  probeKernelByTcp({ peer: 'other', status: 'dead', incarnation: 1, addresses, facts: {} });
+
+describe('the kernel probe', () => {
+  it("takes no answer from this machine's own kernel as one of another peer", async () => {
+    const server = createServer().listen(0, '127.0.0.1');
+    await once(server, 'listening');
+    const { port } = server.address() as AddressInfo;
+    try {
+      assert.equal(await probe([`127.0.0.1:${port}`]), false);
+      assert.equal(await probe([`localhost:${port}`]), false);
+    } finally {
+      server.close();
+    }
+  });
+
+  it('finds a peer silent that has no usable address', async () => {
+    assert.equal(await probe([]), false);
+    assert.equal(await probe(['/no/address']), false);
+  });
+});
