@@ -100,7 +100,11 @@ export interface Strategy<K extends KindId> {
   /** Sets the fields of a new object that only the server decides, such as its first status. */
   readonly prepareCreate?: (object: ObjectTypes[K], by: { readonly user?: Requester }) => void;
   /** Keeps the old values of fields that an update of the object may not change. */
-  readonly prepareUpdate?: (next: ObjectTypes[K], old: Readonly<ObjectTypes[K]>) => void;
+  readonly prepareUpdate?: (
+    next: ObjectTypes[K],
+    old: Readonly<ObjectTypes[K]>,
+    nowMs?: number,
+  ) => void;
   /**
    * The metadata fields that a write of the status cannot change. By default it may change all of them, such as
    * labels.

@@ -82,7 +82,7 @@ export function prepareCreateOf<K extends KindId>(
 /**
  * Returns the new state of an object as it will be stored; neither object is changed. It has the resourceVersion of
  * the given one, so that the write is conditional on it, or else that of `existing`. `nowMs` is needed when a client
- * writes a status, as some have times that the server sets.
+ * writes, as some objects have times that the server sets.
  */
 export const prepareUpdate = <K extends KindName>(
   kind: K,
@@ -130,7 +130,7 @@ export function prepareUpdateOf<K extends KindId>(
   // elsewhere, and for the others they are no change.
   if (part === undefined) strategy.setDefaults(object);
   const before = part === undefined ? (withDefaults(kind, existing) as Stored<K>) : existing;
-  if (subresource === undefined) strategy.prepareUpdate?.(object, before);
+  if (subresource === undefined) strategy.prepareUpdate?.(object, before, nowMs);
   else if (isOfStatus(subresource))
     strategy.prepareStatus?.(object, before, { subresource, nowMs });
   if (strategy.countsGenerations === true) {

@@ -20,6 +20,7 @@ import { parseCronSchedule } from './cron-schedule.ts';
 import { timeZoneProblem } from './cron-times.ts';
 import { setJobTemplateDefaults } from './job.ts';
 import { validateJobTemplate } from './job-validation.ts';
+import { recordSkippedRuns } from './skipped-runs.ts';
 
 /** Leaves eleven characters for the time at the end of a Job's name. */
 const NAME_LENGTH = 52;
@@ -74,6 +75,9 @@ export const cronJobKind: KindDefinition<'CronJob'> = {
     countsGenerations: true,
     prepareCreate: (cronJob) => {
       cronJob.status = {};
+    },
+    prepareUpdate: (next, old, nowMs) => {
+      if (nowMs !== undefined) recordSkippedRuns(next, old, nowMs);
     },
   },
 };

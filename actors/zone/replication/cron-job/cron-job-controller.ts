@@ -9,6 +9,7 @@ import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
 import { parseCronSchedule } from '../../../kinds/batch/cron-schedule.ts';
 import { createCronTimes } from '../../../kinds/batch/cron-times.ts';
 import type { CronTimes } from '../../../kinds/batch/cron-times.ts';
+import { isRescheduled, RECENT_RUN_MS, skippedUntilMs } from '../../../kinds/batch/skipped-runs.ts';
 import { apiVersionOf, kindDefinition } from '../../../kinds/kind-table.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { controllerOf, parseTimestamp, timestamp } from '../../../kinds/meta/meta.ts';
@@ -22,13 +23,11 @@ import { surplusRuns } from './finished-runs.ts';
 
 /** Clocks of peers differ a little; a Job is created this long after its moment, so that none comes too early. */
 const LATE_MS = 100;
-/** After the schedule was changed, moments that lie further back are not made up for. */
-const RECENT_MS = 60_000;
 /** With more missed moments than this, something is wrong. */
 const MISSED_LIMIT = 100;
 /** The most old Jobs that are deleted together; the rest follows at once. */
 const BURST_LIMIT = 50;
-/** Marks the key of a CronJob whose schedule was changed. */
+/** Marks the key of a CronJob whose schedule was changed, since the API of 0.2.0 does not record skipped runs. */
 const CHANGED = 'changed:';
 
 type Active = NonNullable<CronJobStatus['active']>;
@@ -166,12 +165,14 @@ export function reconcileCronJob(view: ObjectView, key: string, moment: Moment):
   const { active, notes } = stillActive(cronJob, runs);
   const old = remove(cronJob, surplusRuns(cronJob, runs).slice(0, BURST_LIMIT));
 
+  const skippedMs = skippedUntilMs(cronJob);
   const dueMs = suspend === true ? undefined : times.last(sinceMs, nowMs);
-  const isPast = isChanged && dueMs !== undefined && nowMs - dueMs > RECENT_MS;
   const started: Decision =
-    dueMs === undefined || isPast
+    dueMs === undefined || dueMs <= skippedMs
       ? { writes: [], notes: [], active }
-      : run(view, cronJob, runs, active, dueMs, moment);
+      : isChanged && nowMs - dueMs > RECENT_RUN_MS
+        ? { writes: [], notes: [], active, doneMs: dueMs }
+        : run(view, cronJob, runs, active, dueMs, moment);
   const lastSuccessfulTime = lastSuccess(cronJob, runs);
   const next: CronJobStatus = {
     ...(started.active.length > 0 && { active: [...started.active] }),
@@ -193,7 +194,9 @@ export function reconcileCronJob(view: ObjectView, key: string, moment: Moment):
     notes: [
       ...notes,
       ...old.notes,
-      ...(started.doneMs === undefined ? [] : missedNotes(cronJob, times, sinceMs, nowMs)),
+      ...(started.doneMs === undefined
+        ? []
+        : missedNotes(cronJob, times, Math.max(sinceMs, skippedMs), nowMs)),
       ...started.notes,
     ],
     requeueAfterMs: Number.isFinite(lookInMs) ? lookInMs : undefined,
@@ -206,8 +209,8 @@ function keysOf({ kind, key, object, previous }: ObjectChange): readonly string[
     const isChanged =
       before !== undefined &&
       now !== undefined &&
-      (now.spec?.schedule !== before.spec?.schedule ||
-        now.spec?.timeZone !== before.spec?.timeZone);
+      isRescheduled(now, before) &&
+      skippedUntilMs(now) === skippedUntilMs(before);
     const own = workKey(key.namespace, key.name);
     return [isChanged ? `${CHANGED}${own}` : own];
   }

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import type { CronJob, CronJobSpec, Job } from 'kubernetes-types/batch/v1.d.ts';
 import { timestamp } from '../../../../../actors/kinds/meta/meta.ts';
-import { prepareCreate } from '../../../../../actors/kinds/write-preparation.ts';
+import { prepareCreate, prepareUpdate } from '../../../../../actors/kinds/write-preparation.ts';
 import type { ObjectChange } from '../../../../../actors/objects/objects.ts';
 import { createObjects } from '../../../../../actors/objects/store/object-store.ts';
 import { cronJobController } from '../../../../../actors/zone/replication/cron-job/cron-job-controller.ts';
@@ -43,7 +43,7 @@ async function createWorld(spec: Partial<CronJobSpec> = {}) {
       const plan = cronJobController.reconcile(objects.view, asked, { nowMs, random });
       events.push(...(plan.notes ?? []).map(({ reason }) => reason));
       lookInMs = plan.requeueAfterMs;
-      if (plan.writes.length === 0 || (round === 0 && asked !== 'default/report')) return;
+      if (plan.writes.length === 0) return;
       const result = await objects.write(plan.writes);
       if (!result.ok) throw result.error;
     }
@@ -72,8 +72,19 @@ async function createWorld(spec: Partial<CronJobSpec> = {}) {
     stop();
     for (const key of cronJobController.keysOf(changes[0]!, objects.view)) await settle(key);
   };
+  /** Replaces the CronJob as the API does, without annotations. The controller sees no change, as after a failover. */
+  const replace = async (edit: Partial<CronJobSpec>): Promise<void> => {
+    const next = { ...given, spec: { ...given.spec, ...edit } };
+    const updated = prepareUpdate('CronJob', cronJob(), next, undefined, 'Strict', nowMs);
+    assert.ok(updated.ok);
+    assert.ok(
+      (await objects.write([{ type: 'update', kind: 'CronJob', object: updated.object }])).ok,
+    );
+    await settle();
+  };
   await settle();
   return {
+    replace,
     objects,
     events,
     cronJob,
@@ -167,6 +178,44 @@ describe('replication/cron-job/cron-job-controller', () => {
     await world.at(35);
     await world.change((spec) => ({ ...spec, schedule: '0,30 * * * *' }));
     assert.deepEqual([world.jobs().length, world.lookInMs()], [0, 1_500_100]);
+    await world.at(36);
+    assert.deepEqual(world.jobs(), []);
+  });
+
+  for (const [what, edit, nextMinute] of [
+    ['schedule', { schedule: '30 * * * *' }, 90],
+    ['time zone', { timeZone: 'Asia/Kolkata' }, 90],
+  ] as const) {
+    for (const suspend of [false, true]) {
+      it(`never starts a past run of a new ${what}${suspend ? ' set while suspended' : ''}`, async () => {
+        const world = await createWorld({ schedule: '0 * * * *', suspend });
+        await world.at(35);
+        await world.replace(edit);
+        await world.at(40);
+        await world.replace({ ...edit, suspend: false });
+        assert.deepEqual([world.jobs(), world.cronJob().status?.lastScheduleTime], [[], undefined]);
+        await world.at(nextMinute);
+        assert.deepEqual(namesOf(world.jobs()), [run(nextMinute)]);
+      });
+    }
+  }
+
+  it('does not start a past run of a new schedule when the forbidding Job ends', async () => {
+    const world = await createWorld({ schedule: '10 * * * *', concurrencyPolicy: 'Forbid' });
+    await world.at(10);
+    await world.at(35);
+    await world.replace({ schedule: '20 * * * *' });
+    await world.end(run(10), 'Complete');
+    assert.deepEqual(namesOf(world.jobs()), [run(10)]);
+  });
+
+  it('does not start a missed run when the deadline is extended', async () => {
+    const world = await createWorld({ startingDeadlineSeconds: 60 });
+    await world.at(12);
+    await world.replace({ startingDeadlineSeconds: 3_600 });
+    assert.deepEqual(world.jobs(), []);
+    await world.at(25);
+    assert.deepEqual(namesOf(world.jobs()), [run(20)]);
   });
 
   it('leaves a moment alone whose name somebody else took', async () => {
