@@ -95,7 +95,7 @@ const wrongMode = (name: string, why: string): Result<never> =>
   failed(new SkeinError('invalid', `volume "${name}" ${why}`));
 
 export const claimAccess = (
-  { spec }: Stored<'Pod'>,
+  { spec, status }: Stored<'Pod'>,
   user: PodUser | undefined,
   isShared: boolean,
 ): ClaimAccess => ({
@@ -103,6 +103,9 @@ export const claimAccess = (
   trustsRoot: spec?.securityContext?.fsGroupChangePolicy === 'OnRootMismatch',
   user,
   isShared,
+  hasStarted: [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].some(
+    ({ containerID = '' }) => containerID !== '',
+  ),
 });
 
 async function pathOf(

@@ -144,7 +144,10 @@ async function openBrought(
   const { fsGroup } = pod.spec?.securityContext ?? {};
   if (takesGroup && fsGroup !== undefined && !isReadOnly && !isKnown) {
     const files = { type: 'claim', path, isReadOnly, isOwned: true } as const;
-    const access = claimAccess(pod, undefined, false);
+    const access = {
+      ...claimAccess(pod, undefined, false),
+      mayBeRecreated: volume.csi !== undefined,
+    };
     const given = await work.disk.openClaim(pod.metadata?.uid ?? '', files, access);
     if (!given.ok) return given;
   }

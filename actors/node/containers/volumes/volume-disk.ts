@@ -34,6 +34,10 @@ export interface ClaimAccess {
   readonly user?: PodUser | undefined;
   /** Whether another pod on this machine is using it. */
   readonly isShared: boolean;
+  /** Whether a container of the pod has run. Release 0.2.0 kept no record of the claims that it prepared. */
+  readonly hasStarted?: boolean;
+  /** Whether the driver may have created the volume again since it was prepared, as after a reboot. */
+  readonly mayBeRecreated?: boolean;
 }
 
 /** The disk space of one volume. */
@@ -59,6 +63,7 @@ export interface VolumeDisk {
     isSecret: boolean,
   ) => Promise<Result<string>>;
   readonly checkHostPath: (path: string, type: HostPathType) => Promise<Result<void>>;
+  /** Gives the files to the group and to the user, each once per pod, also across restarts of the peer. */
   readonly openClaim: (
     podUid: string,
     plan: ClaimPlan,

@@ -25,6 +25,7 @@ import {
   rememberUser,
   userOfPod,
 } from './pod-directories.ts';
+import { isMarked, mark, markerOf } from './prepared-claims.ts';
 
 export interface NodeVolumeDiskOptions {
   /** Created with mode 0711. If the engine uses links instead of mounts, the pods' users must be able to reach it. */
@@ -84,9 +85,8 @@ export function createNodeVolumeDisk(options: NodeVolumeDiskOptions): VolumeDisk
         // It is in memory already, or the pod has mounted something there, whose server may not answer.
         if ((await mountsBelow(path)).includes(path)) return path;
         const isNew = (await mkdir(path, { recursive: true })) !== undefined;
-        if (plan.isMemory && mayMount()) {
-          await mountEmpty(path, plan, log);
-        } else if (!isNew) return path;
+        const isMounted = plan.isMemory && mayMount() && (await mountEmpty(path, plan, log));
+        if (!isNew && !isMounted) return path;
         const { uid, gid } = await ownerOf(place);
         if (uid !== -1 || gid !== -1) await chown(path, uid, gid);
         await chmod(path, place.group === undefined ? 0o777 : 0o2777);
@@ -107,20 +107,30 @@ export function createNodeVolumeDisk(options: NodeVolumeDiskOptions): VolumeDisk
         // Without a type, anything will do.
         if (wanted !== '') await workIn({ type: 'host-path', path, wanted });
       }),
-    openClaim: (podUid, { path, isOwned }, { group, trustsRoot, user, isShared }) =>
+    openClaim: (podUid, { path, isOwned }, access) =>
       attempt(async () => {
+        const { group, user, isShared, mayBeRecreated = false } = access;
         // The pod's directory is created first, so that this peer knows after a restart that the pod may use the
         // volume.
-        await podIn(pods, podUid);
+        const own = await podIn(pods, podUid);
         const mayGive = isOwned && process.getuid?.() === 0;
+        const groupMarker = markerOf(own, path, 'group');
+        const userMarker = markerOf(own, path, `user-${user?.uid}`);
+        const isPrepared = access.hasStarted === true || (await isMarked(groupMarker));
+        const givesGroup = mayGive && group !== undefined && (!isPrepared || mayBeRecreated);
+        // If several pods share the volume, their users have no group in common, so access depends on the mode.
+        const givesUser =
+          mayGive && user !== undefined && !isShared && !(await isMarked(userMarker));
+        const trustsRoot = access.trustsRoot || isPrepared;
         await workIn({
           type: 'claim',
           path,
           depth: isShared ? 'root-alone' : trustsRoot ? 'if-root-differs' : 'all',
-          group: mayGive ? group : undefined,
-          // If several pods share the volume, their users have no group in common, so access depends on the mode.
-          user: mayGive && !isShared ? user : undefined,
+          group: givesGroup ? group : undefined,
+          user: givesUser ? { uid: user.uid, gid: group ?? user.gid } : undefined,
         });
+        if (givesGroup) await mark(groupMarker);
+        if (givesUser) await mark(userMarker);
       }),
     giveTo: (podUid, user) =>
       attempt(async () => {
@@ -200,11 +210,13 @@ const removeEmpty = async (path: string): Promise<void> => {
 };
 
 /** If this peer may not mount a tmpfs, a pod that asked for memory gets a directory on the disk. */
-async function mountEmpty(path: string, plan: EmptyPlan, log: Logger): Promise<void> {
+async function mountEmpty(path: string, plan: EmptyPlan, log: Logger): Promise<boolean> {
   try {
     await mountMemory(path, plan.sizeLimitBytes);
+    return true;
   } catch (error) {
     log.warn('a volume that should be in memory lies on the disk', { path, why: String(error) });
+    return false;
   }
 }
 
