@@ -4,6 +4,7 @@
 //              \--> the engine asks this peer for that digest --> other peers, or the one that fetches it
 //        --> somebody loaded it: other peers keep it, and no registry is asked
 //        --> the registry is away: the digest that the zone knows, if it was open to this pod before
+//        --> this machine configures its own server or credentials for the registry: the engine pulls alone
 //
 // Whatever does not work this way, the engine does alone, as it would without other peers.
 
@@ -82,6 +83,9 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
     }
     return asked;
   };
+  /** Then a name may mean another image here than elsewhere, so the zone's tag resolutions are neither read nor written. */
+  const isEngineOnly = async (registry: string): Promise<boolean> =>
+    isLocal(registry) || (await engine.overridesRegistry?.(registry)) === true;
   /** An image that came before the zone remembered any: others may need it when its registry is away. */
   const notice = async (image: string, held: HeldImage): Promise<void> => {
     // Without a digest it was built or imported here, and its name is no business of a registry.
@@ -89,7 +93,7 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
     noticed.add(image);
     if (options.loaded(image) !== undefined) return;
     const reference = parseImageReference(image);
-    if (reference === undefined || isLocal(reference.registry)) return;
+    if (reference === undefined || (await isEngineOnly(reference.registry))) return;
     const { digest, tag = 'latest' } = reference;
     const asked = await resolve(placeOf(reference, settings(), undefined), digest ?? tag);
     if (asked.ok && isSame(held, asked.value)) options.remember(image, asked.value, [undefined]);
@@ -204,7 +208,10 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
         // asks there.
         if (given.error.code !== 'unsupported') return notHere(image, given.error);
       }
-      if (isLocal(reference.registry)) return engine.pull(image, shown);
+      if (await isEngineOnly(reference.registry)) {
+        tellOnce(image, `the source of ${reference.registry} depends on this machine`);
+        return engine.pull(image, shown);
+      }
       const { digest, tag = 'latest' } = reference;
       const asked = await resolve(place, digest ?? tag);
       if (!asked.ok) {

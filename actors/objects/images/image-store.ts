@@ -51,6 +51,8 @@ export interface ImageStore {
   readonly remove: (id: string) => Promise<Result<void>>;
   /** The directory of the images, and the space they use. */
   readonly usage: () => Promise<Result<{ readonly path: string; readonly usedBytes: number }>>;
+  /** Whether this machine's configuration selects another server or credentials for a registry, or may do so. */
+  readonly overridesRegistry?: (registry: string) => Promise<boolean>;
   /** What the images consist of; absent where nobody can read that. */
   readonly content?: EngineContent;
 }

@@ -21,6 +21,10 @@ const MEDIA_TYPE = 'application/vnd.oci.image';
 /** Gives the image this name. Errors: unsupported (the engine is not containerd), unavailable. */
 export type ImportBuiltInImage = (name: string) => Promise<Result<void>>;
 
+/** Recognises the image under any name, by the entrypoint in its verbose CRI status. */
+export const isBuiltInImage = (info: Readonly<Record<string, string>>): boolean =>
+  Object.values(info).some((text) => text.includes('while :; do sleep 86400'));
+
 const run = promisify(execFile);
 
 /** The programs with their shared libraries, as a tar archive. */

@@ -18,12 +18,13 @@ const texts = (id: number) => ({ rule: 'repeated', ...text(id) });
 const labels = (id: number) => ({ keyType: 'string', ...text(id) }) as protobuf.IMapField;
 const number = (id: number) => ({ type: 'int64', id });
 
-/** The parts of containerd.services.content.v1, images.v1, leases.v1 and snapshots.v1 that are used here. */
+/** The parts of containerd.services.*.v1 that are used here. */
 const root = protobuf.Root.fromJSON({
   nested: {
     Empty: { fields: {} },
     ByDigest: { fields: { digest: text(1) } },
     ByName: { fields: { name: text(1), sync: { type: 'bool', id: 2 } } },
+    Server: { fields: { pid: { type: 'uint64', id: 2 } } },
     Abort: { fields: { ref: text(1) } },
     Info: { fields: { digest: text(1), size: number(2) } },
     InfoAnswer: { fields: { info: { type: 'Info', id: 1 } } },
@@ -62,6 +63,7 @@ const root = protobuf.Root.fromJSON({
 });
 
 const CALLS = {
+  server: ['introspection.v1.Introspection/Server', 'Empty', 'Server'],
   info: ['content.v1.Content/Info', 'ByDigest', 'InfoAnswer'],
   abort: ['content.v1.Content/Abort', 'Abort', 'Empty'],
   getImage: ['images.v1.Images/Get', 'ByName', 'ImageAnswer'],

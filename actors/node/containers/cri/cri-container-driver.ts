@@ -29,6 +29,7 @@ import { createPodGroups } from './pod-groups.ts';
 import { createPodSandboxes } from './pod-sandboxes.ts';
 import { readUsage } from './engine-usage.ts';
 import { podLogDirectory } from './sandbox-config.ts';
+import { createRegistryCheck } from './engine-registries.ts';
 import { provideSandboxImage } from './sandbox-image.ts';
 import { directoryUsage } from '../volumes/disk/directory-usage.ts';
 
@@ -76,7 +77,8 @@ export function createCriContainerDriver(options: CriDriverOptions): ContainerDr
   });
   const part = { client, table, fences, owner, logs, letGo, groups, views, machine };
   const importBuiltIn = createBuiltInImporter(containerd, client);
-  const sandboxes = createPodSandboxes(part, provideSandboxImage(client, importBuiltIn, log));
+  const sandboxImage = provideSandboxImage(client, importBuiltIn, log);
+  const sandboxes = createPodSandboxes(part, sandboxImage.provide);
   const containers = createPodContainers(part);
   const streams = createEngineStreams(client);
   const statuses = (): readonly ContainerStatus[] => table.containers().map(({ status }) => status);
@@ -86,7 +88,10 @@ export function createCriContainerDriver(options: CriDriverOptions): ContainerDr
   return {
     name: 'cri',
     capabilities: { addresses: 'own', tty: true, mounts: 'mounted' },
-    images: createCriImages(client, createContainerdContent(containerd, client), importBuiltIn),
+    images: {
+      ...createCriImages(client, createContainerdContent(containerd, client), importBuiltIn),
+      overridesRegistry: createRegistryCheck(client, containerd),
+    },
     open: async () => {
       const seen = await table.refresh();
       if (!seen.ok) return seen;
@@ -164,6 +169,7 @@ export function createCriContainerDriver(options: CriDriverOptions): ContainerDr
     },
     close: async () => {
       stopRotation();
+      sandboxImage.stop();
       follower?.stop();
       containerd.close();
       client.close();

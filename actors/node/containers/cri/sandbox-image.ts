@@ -1,12 +1,14 @@
-// The engine's sandbox (pause) image. If it cannot be pulled, the built-in image takes its name, so that pods start.
+// The engine's sandbox (pause) image. While it cannot be pulled, the built-in image has its name, so that pods start.
 
 import { createSingleFlight, ok } from '../../../../runtime/index.ts';
 import type { Logger, Result, SkeinError } from '../../../../runtime/index.ts';
+import { isBuiltInImage } from './built-in-image.ts';
 import type { ImportBuiltInImage } from './built-in-image.ts';
 import type { CriClient } from './cri-client.ts';
 
 /** The image is small. Behind a firewall that drops packets, the engine itself would wait for minutes. */
 const PULL_TIMEOUT_MS = 15_000;
+const PULL_RETRY_MS = 15_000;
 /** How containerd says that it could not pull its sandbox image. */
 const NO_SANDBOX_IMAGE = /failed to get sandbox image "([^"]+)"/;
 
@@ -24,12 +26,31 @@ export function provideSandboxImage(
   client: CriClient,
   importBuiltIn: ImportBuiltInImage,
   log: Logger,
-): WithSandboxImage {
+  retryMs = PULL_RETRY_MS,
+): { readonly provide: WithSandboxImage; readonly stop: () => void } {
   const pulling = createSingleFlight<void>();
   let hasCreatedSandbox = false;
+  let isStopped = false;
+  let retry: NodeJS.Timeout | undefined;
+  /** A successful pull gives the name back to the configured image. */
+  const pullAgain = async (image: string): Promise<void> => {
+    const found = await client.call('ImageStatus', { image: { image }, verbose: true });
+    // An operator has imported or removed it meanwhile.
+    if (found.ok && !isBuiltInImage(found.value.info)) return;
+    const pulled = found.ok
+      ? await client.call('PullImage', { image: { image } }, Infinity)
+      : found;
+    if (pulled.ok) log.info('the sandbox image was pulled; new pods use it', { image });
+    else pullLater(image);
+  };
+  const pullLater = (image: string, delayMs = retryMs): void => {
+    clearTimeout(retry);
+    if (!isStopped) retry = setTimeout(() => void pullAgain(image), delayMs).unref();
+  };
   const replace = async (image: string, { message: why }: SkeinError): Promise<boolean> => {
     if (image.includes('@') || !(await importBuiltIn(image)).ok) return false;
     log.warn('the sandbox image cannot be pulled; using the built-in image', { image, why });
+    pullLater(image);
     return true;
   };
   /** Other errors are left to the request that follows. */
@@ -37,12 +58,13 @@ export function provideSandboxImage(
     const name = await sandboxImageName(client);
     if (!name.ok || name.value === undefined) return;
     const request = { image: { image: name.value } };
-    const found = await client.call('ImageStatus', request);
+    const found = await client.call('ImageStatus', { ...request, verbose: true });
+    if (found.ok && isBuiltInImage(found.value.info)) pullLater(name.value, 0);
     if (!found.ok || found.value.image !== null) return;
     const pulled = await client.call('PullImage', request, PULL_TIMEOUT_MS);
     if (!pulled.ok) await replace(name.value, pulled.error);
   };
-  return async (run) => {
+  const provide: WithSandboxImage = async (run) => {
     if (!hasCreatedSandbox) await pulling('', pullOrReplace);
     const first = await run();
     hasCreatedSandbox ||= first.ok;
@@ -51,4 +73,9 @@ export function provideSandboxImage(
     const [, image] = NO_SANDBOX_IMAGE.exec(first.error.message) ?? [];
     return image !== undefined && (await replace(image, first.error)) ? run() : first;
   };
+  const stop = (): void => {
+    isStopped = true;
+    clearTimeout(retry);
+  };
+  return { provide, stop };
 }

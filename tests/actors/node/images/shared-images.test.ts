@@ -26,6 +26,8 @@ interface World {
   readonly whenAway?: 'known' | 'none';
   readonly fromPeers?: Result<HeldImage>;
   readonly here?: HeldImage;
+  /** The registry for which the engine has a configuration of its own. */
+  readonly overridden?: string;
   /** What the zone shows for pods without a Secret. */
   readonly lent?: RegistryCredentials;
 }
@@ -42,6 +44,7 @@ function worldOf(world: World) {
   const engine: ImageStore = {
     find: async () => ok(here),
     pull,
+    overridesRegistry: async (name) => name === world.overridden,
     list: async () => ok([]),
     remove: async () => ok(undefined),
     usage: async () => ok({ path: '/', usedBytes: 0 }),
@@ -77,6 +80,25 @@ function worldOf(world: World) {
 }
 
 const away = (): Result<string> => refusal('unavailable');
+
+describe('a machine that configures its own source for a registry', () => {
+  it('neither asks the registry nor uses or changes what the zone remembers', async () => {
+    const here = { ...held, digests: [`registry.test/team/app@${DIGEST}`] };
+    for (const known of [{}, { known: { digest: DIGEST, openTo: [''] } }]) {
+      const registry = (): never => assert.fail('the registry was asked');
+      const world = worldOf({ registry, here, overridden: 'registry.test', ...known });
+      await world.images.find(IMAGE);
+      assert.deepEqual(await world.images.pull(IMAGE, undefined), refusal('unavailable'));
+      assert.deepEqual([world.pulls, world.remembered], [[], []]);
+    }
+  });
+
+  it('still shares the images of other registries', async () => {
+    const world = worldOf({ registry: () => ok(DIGEST), overridden: 'docker.io' });
+    assert.ok((await world.images.pull(IMAGE, undefined)).ok);
+    assert.equal(world.pulls.length, 1);
+  });
+});
 
 describe('who gets an image of other peers', () => {
   it('is whom the registry lets in, and the zone remembers with which Secret', async () => {
@@ -188,9 +210,11 @@ describe('an image that is here already', () => {
       return ok(DIGEST);
     };
     await worldOf({ registry }).images.find('built-here:1');
+    await new Promise(setImmediate);
     assert.equal(asked, 0);
     const digests = [`registry.test/team/app@${DIGEST}`];
     await worldOf({ registry, here: { ...held, digests } }).images.find(IMAGE);
+    await new Promise(setImmediate);
     assert.equal(asked, 1);
   });
 });

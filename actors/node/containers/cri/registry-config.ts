@@ -1,0 +1,69 @@
+// Parses containerd's registry configuration, to find the registries for which it selects its own source or credentials. Pure.
+
+export interface RegistryConfig {
+  /** The directories with a `hosts.toml` for each registry. */
+  readonly directories: readonly string[];
+  /** The registries with mirrors or credentials in the main configuration; `*` stands for all. */
+  readonly registries: readonly string[];
+}
+
+interface StatusRegistry {
+  readonly configPath?: string;
+  readonly mirrors?: object | null;
+  readonly auths?: object | null;
+  readonly configs?: Readonly<Record<string, { readonly auth?: object | null }>> | null;
+}
+
+const DOCKER_HUB = /^(registry-1|index)\.docker\.io$/;
+
+/** The registry that a URL or a host name belongs to. */
+const registryOf = (url: string): string =>
+  url
+    .replace(/^https?:\/\//, '')
+    .replace(/\/(v[12]\/?)?$/, '')
+    .replace(DOCKER_HUB, 'docker.io');
+
+const configOf = (configPath: string, names: readonly string[]): RegistryConfig => ({
+  directories: configPath.split(':').filter((path) => path !== ''),
+  registries: names.map(registryOf),
+});
+
+/** From `config` in the verbose CRI status. Undefined for containerd 2, which leaves registries out of it. */
+export function parseStatusConfig(json: string): RegistryConfig | undefined {
+  const { registry } = JSON.parse(json) as { readonly registry?: StatusRegistry };
+  if (registry === undefined) return undefined;
+  const { configPath = '', mirrors, auths, configs } = registry;
+  const withAuth = Object.entries(configs ?? {}).flatMap(([name, { auth }]) => (auth ? name : []));
+  return configOf(configPath, [...Object.keys({ ...mirrors, ...auths }), ...withAuth]);
+}
+
+const REGISTRY_TABLE = /^\s*\[plugins\.["'][^"']*\bcri\b[^"']*["']\.registry\]([^[]*)/m;
+const REGISTRY_ENTRY = /\.registry\.(mirrors|auths|configs)\.["']?([^"'\]]+?)["']?(\.auth)?\]/g;
+
+/** From the output of `containerd config dump`. */
+export function parseConfigDump(toml: string): RegistryConfig {
+  const table = REGISTRY_TABLE.exec(toml)?.[1] ?? '';
+  const names = [...toml.matchAll(REGISTRY_ENTRY)].flatMap(([, kind, name, auth]) =>
+    kind !== 'configs' || auth !== undefined ? name! : [],
+  );
+  // The default of containerd 2, which not every release prints.
+  const configPath = /config_path = ["'](.+)["']/.exec(table)?.[1] ?? '/etc/containerd/certs.d';
+  return configOf(configPath, names);
+}
+
+/** The directories that containerd tries for a registry, in order. The first that exists counts. */
+export const hostDirectories = ({ directories }: RegistryConfig, registry: string): string[] =>
+  directories.flatMap((root) =>
+    [registry.replace(/:(\d+)$/, '_$1_'), registry, '_default'].map((name) => `${root}/${name}`),
+  );
+
+const HOST_LINE = /^(?:server\s*=\s*|\[host\.)["']([^"']*)["']\]?$/;
+const TRANSPORT_LINE = /^(capabilities|skip_verify|ca)\s*=/;
+
+/** False only if the file says no more than how to connect to the registry itself. */
+export const overridesRegistry = (hostsToml: string, registry: string): boolean =>
+  hostsToml
+    .split('\n')
+    .map((line) => line.replace(/#.*/, '').trim())
+    .filter((line) => line !== '' && !TRANSPORT_LINE.test(line))
+    .some((line) => registryOf(HOST_LINE.exec(line)?.[1] ?? '') !== registry);
