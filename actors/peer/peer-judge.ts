@@ -29,6 +29,7 @@ import { imageSettingsRule } from '../objects/images/image-settings.ts';
 import { knownImagesRule } from '../objects/images/known-images.ts';
 import { loadedImagesRule } from '../objects/images/loaded-images.ts';
 import { poolRule } from '../objects/network/address-pool.ts';
+import { portOrderRule } from '../objects/network/port-order.ts';
 import { networkRule } from '../objects/network/network-change.ts';
 import { addedRangesRule } from '../objects/network/added-ranges.ts';
 import { nodeRangeRule } from '../objects/network/node-ranges.ts';
@@ -79,6 +80,7 @@ export function createPeerJudge(parts: PeerJudgeParts): ProposalJudge {
       knownImagesRule(store.view),
       loadedImagesRule,
       poolRule,
+      portOrderRule,
       backupRule,
       ...alertRules,
       rebalanceRule,

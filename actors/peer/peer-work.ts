@@ -1,7 +1,7 @@
 // Starts what a full peer runs and a witness does not: its Node, its pods, routing, and its candidacy for duties.
 
 import type { PeerOptions } from './peer-options.ts';
-import type { ApiPorts, PeerPorts } from './peer-ports.ts';
+import type { PeerPorts } from './peer-ports.ts';
 import type { Work, OpenedParts } from './peer-parts.ts';
 import { speaks } from '../../consensus/index.ts';
 import { clusterKey, nameKey, parseCluster, peersPrefix } from '../zone/admission/records.ts';
@@ -320,7 +320,7 @@ export function spawnWork(
 export function zoneDuties(
   { hasControllers }: PeerOptions,
   parts: OpenedParts,
-  { certificates, backups, frontProxyKeys, acme, tellReceiver }: ApiPorts,
+  { api, services }: PeerPorts,
   clock: Clock,
   offerHere: SharesParts['offerHere'],
   ask: AskService,
@@ -329,11 +329,13 @@ export function zoneDuties(
   readLog: PodStreams['logs'],
 ): readonly DutyDefinition[] {
   const { system, mesh, store, objects, ties, charter } = parts;
+  const { certificates, backups, frontProxyKeys, acme, tellReceiver } = api;
   const apiAuthority = (): string | undefined => {
     const cluster = store.view.get(clusterKey);
     return cluster === undefined ? undefined : publishedApis(parseCluster(cluster.value));
   };
   const usage = createUsageCollection({ system, mesh, clock });
+  const isMember = (node: string): boolean => store.view.get(nameKey(node)) !== undefined;
   return [
     ...replicationDuties(
       store,
@@ -344,10 +346,7 @@ export function zoneDuties(
       { series, ask },
       hasControllers === false,
     ),
-    ...addressingDuties(store, objects, {
-      isMember: (node) => store.view.get(nameKey(node)) !== undefined,
-      prefix: nameKey(''),
-    }),
+    ...addressingDuties(store, objects, { isMember, prefix: nameKey('') }, services.ownPorts),
     ...schedulingDuties(store, objects, mesh),
     charterDuty(parts),
     entryDuty({

@@ -225,8 +225,7 @@ async function compose(
   const series = (): LeafSource => measuring.series;
   const readLog: PodStreams['logs'] = (...asked) =>
     known.streams?.logs(...asked) ?? Promise.resolve(failed(stillOpening()));
-  const { api } = ports;
-  const duties = zoneDuties(options, parts, api, clock, offerHere, ask, convert, series, readLog);
+  const duties = zoneDuties(options, parts, ports, clock, offerHere, ask, convert, series, readLog);
   known.judge = createPeerJudge({
     store,
     objects,

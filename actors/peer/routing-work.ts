@@ -14,6 +14,7 @@ import { routingActor } from '../node/routing/routing-actor.ts';
 import { createKernelServices } from '../node/routing/services/kernel-services.ts';
 import { isLedByOthers } from '../node/routing/services/led-services.ts';
 import { createServiceRanges } from '../objects/network/added-ranges.ts';
+import { createPortWatch } from '../objects/network/port-watch.ts';
 import { dnsAddressOf, networkOf } from '../objects/network/zone-network.ts';
 import { poolActor } from '../zone/addressing/pool-actor.ts';
 import type { PeerOptions } from './peer-options.ts';
@@ -51,6 +52,7 @@ export function spawnRouting(
       hasClusterAddresses,
       fronts,
       ...(packets !== undefined && {
+        ports: createPortWatch(store, objects.view, node),
         kernel: createKernelServices({
           ...packets,
           network,

@@ -40,6 +40,7 @@ export const LEVELS = [
     commit: '26568d6c',
     brings: {
       'volume-schedules': 'Scheduled backups may include the data of volumes.',
+      'port-order': 'The zone records the order in which ports of machines were claimed.',
     },
   },
 ] as const;

@@ -123,7 +123,7 @@ export function routesOf(
       outside: {
         addresses: addressesOf(spec.externalIPs ?? []),
         balancers: balancersOf(service),
-        sources: widestRanges(spec.loadBalancerSourceRanges ?? []),
+        sources: sourceRangesOf(service),
         isLocal,
         endpoints: isLocal ? here : all,
         healthPort: isLocal && index === asked ? spec.healthCheckNodePort : undefined,
@@ -145,6 +145,14 @@ const readyAt = (here: string, candidates: readonly Candidate<Endpoint>[]): numb
 const addressesOf = (texts: readonly string[]): readonly string[] => [
   ...new Set(texts.flatMap((text) => canonicalAddress(text) ?? [])),
 ];
+
+/** The annotation counts where the field is empty, as in Kubernetes. */
+function sourceRangesOf({ metadata, spec }: Stored<'Service'>): readonly string[] {
+  const ranges = spec?.loadBalancerSourceRanges ?? [];
+  const annotated =
+    metadata?.annotations?.['service.beta.kubernetes.io/load-balancer-source-ranges'];
+  return widestRanges(ranges.length > 0 ? ranges : (annotated?.match(/[^,\s]+/g) ?? []));
+}
 
 /** A load balancer of mode `Proxy` has connections of its own, which must come from it. */
 const balancersOf = ({ status }: Stored<'Service'>): readonly string[] =>

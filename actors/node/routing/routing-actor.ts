@@ -6,7 +6,6 @@
 import type { Duplex } from 'node:stream';
 import type { Mesh } from '../../../mesh/index.ts';
 import type { Actor, Context, Result } from '../../../runtime/index.ts';
-import { isSshOfMachine } from '../../objects/network/machine-ports.ts';
 import { peerOfNode } from '../../objects/node-member.ts';
 import type { ObjectChange, ObjectView } from '../../objects/objects.ts';
 import { serviceOfSlice, servicesOfChange } from '../../objects/service-slices.ts';
@@ -26,9 +25,10 @@ import type { PodWays } from './pods/pod-ways.ts';
 import { specialIpProblems } from '../../kinds/values/ip-addresses.ts';
 import { answerHealth } from './services/health-answer.ts';
 import { ledService } from './services/led-services.ts';
-import { followPodsHere } from './services/pods-here.ts';
+import { contestedPorts, followHostPorts, placesHere } from './services/owned-ports.ts';
+import type { PortOwnership } from './services/owned-ports.ts';
 import type { KernelServices } from './services/kernel-services.ts';
-import { directAddress, familyOf, placesOf, withoutFront } from './services/service-places.ts';
+import { directAddress, familyOf, withoutFront } from './services/service-places.ts';
 import type { Place } from './services/service-places.ts';
 
 /** Changes within this time are handled together. */
@@ -38,10 +38,7 @@ const RETRY_MS = 5_000;
 /** Names the failure domain of a Node. */
 const ZONE_LABEL = 'topology.kubernetes.io/zone';
 
-export interface RoutingOptions extends FrontPlaces {
-  /** The name of this peer's Node. */
-  readonly nodeName: string;
-  readonly view: ObjectView;
+export interface RoutingOptions extends FrontPlaces, PortOwnership {
   readonly mesh: Pick<Mesh, 'member' | 'memberNamed' | 'onMember'>;
   readonly listener: FrontListener;
   /** For UDP. Absent where only the kernel leads datagrams, or nobody. */
@@ -50,10 +47,6 @@ export interface RoutingOptions extends FrontPlaces {
   readonly balancer: Balancer;
   readonly elsewhere: Pick<Elsewhere, 'zones' | 'isShared' | 'onShared'>;
   readonly fronts: FrontBoard;
-  /** The ports at which peers reach each other, which no Service may take from them. */
-  readonly ownPorts?: readonly number[];
-  /** Whether an address is in the ranges of Services. */
-  readonly isClusterAddress?: (address: string) => boolean;
   /** Absent where connections to Services only pass through this process. */
   readonly kernel?: KernelServices;
   /** The pods of other machines that the kernel reaches. Default: none. */
@@ -64,6 +57,7 @@ export type RoutingMessage =
   | { readonly type: 'changed' }
   | { readonly type: 'settled' }
   | { readonly type: 'retry' }
+  | { readonly type: 'ports' }
   | {
       readonly type: 'opened';
       readonly slot: string;
@@ -96,6 +90,9 @@ interface RoutingState extends RoutingOptions {
   readonly first: Set<string>;
   /** Tells the kernel's rules that there are no more of them. */
   readonly tellFirst: () => void;
+  readonly refreshPods: (() => void) | undefined;
+  /** The ports that had several claimants when the kernel was last told. */
+  contested: readonly number[];
   isSettling: boolean;
 }
 
@@ -103,12 +100,16 @@ export const routingActor: Actor<RoutingMessage, RoutingState, RoutingOptions> =
   start: (options, ctx) => {
     const { view, nodeName } = options;
     const news: News = { services: new Set(allServices(view)), ofMembers: false, isTold: false };
-    const { kernel, nodeAddress } = options;
+    const { kernel } = options;
     const tellFirst = kernel?.begin() ?? (() => undefined);
     const zone = (): string | undefined =>
       view.get('Node', '', nodeName)?.metadata?.labels?.[ZONE_LABEL];
+    const stopPorts = options.ports?.watch(() => ctx.self.tell({ type: 'ports' }));
+    const pods = kernel && followHostPorts(options, kernel, ctx.log);
     const state: RoutingState = {
       ...options,
+      refreshPods: pods?.refresh,
+      contested: contestedPorts(options),
       routes: createRouteTable(),
       outlook: createKeptOutlook(
         { node: nodeName, ...(kernel !== undefined && { isDirect: directness(options) }) },
@@ -120,22 +121,7 @@ export const routingActor: Actor<RoutingMessage, RoutingState, RoutingOptions> =
       refused: new Map(),
       stops: [
         ...follow(options, news, () => ctx.self.tell({ type: 'changed' })),
-        ...(kernel === undefined
-          ? []
-          : [
-              followPodsHere(
-                view,
-                nodeName,
-                [nodeAddress],
-                kernel,
-                (at, port) => isKept(options, at, port),
-                (pod, hostIP) =>
-                  ctx.log.warn('a host port has no effect', {
-                    pod,
-                    why: `hostIP ${hostIP} is no address of this machine: name one that it has, or none`,
-                  }),
-              ),
-            ]),
+        ...[stopPorts, pods?.stop].filter((stop) => stop !== undefined),
       ],
       first: new Set(),
       tellFirst,
@@ -167,6 +153,9 @@ export const routingActor: Actor<RoutingMessage, RoutingState, RoutingOptions> =
         for (const [name, socket] of state.refused) {
           if (!state.slots.has(name)) open(state, ctx, socket);
         }
+        break;
+      case 'ports':
+        reassignPorts(state);
         break;
       case 'opened':
         opened(state, ctx, message);
@@ -272,20 +261,17 @@ function lead(state: RoutingState, key: string): void {
   kernel.put(key, route === undefined ? [] : placesHere(state, route), frontOf);
 }
 
-const placesHere = (options: RoutingOptions, route: Route) =>
-  placesOf(
-    route,
-    [options.nodeAddress],
-    (address, port) =>
-      isKept(options, address, port) || isSshOfMachine(options.view, address, port),
-  );
-
-/** Nobody gets the ports of the peer, nor any of the cluster addresses, but for the Service that has it. */
-const isKept = (
-  { ownPorts = [], isClusterAddress }: RoutingOptions,
-  address: string,
-  port: number,
-): boolean => ownPorts.includes(port) || isClusterAddress?.(address) === true;
+/** Gives each port that is or was contested to its owner. */
+function reassignPorts(state: RoutingState): void {
+  const before = state.contested;
+  state.contested = contestedPorts(state);
+  const ports = new Set([...before, ...state.contested]);
+  if (ports.size === 0) return;
+  for (const { key, port, nodePort = 0 } of state.routes.all()) {
+    if (ports.has(port) || ports.has(nodePort)) lead(state, key);
+  }
+  state.refreshPods?.();
+}
 
 function routesNow({ view, outlook, elsewhere }: RoutingState, key: string): readonly Route[] {
   const [namespace, name] = key.split('/') as [string, string];

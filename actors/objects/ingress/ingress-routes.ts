@@ -6,6 +6,9 @@ import { servedClassOf } from './ingress-classes.ts';
 import type { ObjectView } from '../objects.ts';
 import { pemOf } from './certificates.ts';
 import type { Certificate } from './certificates.ts';
+import { withHostSettings } from './host-settings.ts';
+import type { HostSettings } from './host-settings.ts';
+import { HOST_GUARDS } from './unsupported-guards.ts';
 import { readAnnotations } from './nginx-annotations.ts';
 import type { AnnotatedSettings } from './nginx-annotations.ts';
 import type { PathChange, RouteSettings } from './route-settings.ts';
@@ -29,12 +32,16 @@ export function readIngresses(view: View): IngressTable {
     .sort(byAge);
   const problems: RouteProblem[] = [];
   const read = ingresses.map((ingress) => readIngress(ingress, view, problems));
+  const completed = withHostSettings(
+    read.flatMap(({ shared }) => shared ?? []),
+    problems,
+  );
   const fallbacks = read.flatMap(({ fallback }) => fallback ?? []);
   return {
     routes: read.flatMap(({ routes }) =>
-      routes.flatMap((route) => USUAL_DOORS.map(({ port }) => ({ ...route, port }))),
+      routes.map(completed).flatMap((route) => USUAL_DOORS.map(({ port }) => ({ ...route, port }))),
     ),
-    fallback: fallbacks[0],
+    fallback: fallbacks[0] && completed(fallbacks[0]),
     certificates: read.flatMap(({ certificates }) => certificates),
     problems: [...problems, ...fallbacks.slice(1).map(secondFallback)],
   };
@@ -55,6 +62,7 @@ interface ReadIngress {
   readonly routes: readonly HttpRoute[];
   /** An Ingress without rules answers for all that no other does. */
   readonly fallback?: HttpRoute;
+  readonly shared?: HostSettings;
   readonly certificates: readonly Certificate[];
 }
 
@@ -64,18 +72,37 @@ function readIngress(
   problems: RouteProblem[],
 ): ReadIngress {
   const { namespace = '', name = '', annotations } = ingress.metadata ?? {};
-  const { rules = [], defaultBackend } = ingress.spec ?? {};
+  const { rules = [], tls = [], defaultBackend } = ingress.spec ?? {};
   const owner: RouteOwner = { kind: 'Ingress', namespace, name };
   const report = (reason: string, message: string): void =>
     void problems.push({ owner, reason, message });
   const annotated = readAnnotations(annotations);
   reportAnnotations(annotated, report);
   const certificates = certificatesOf(ingress, view, report);
-  const secured = certificates.flatMap(({ hosts }) => hosts);
+  if (annotated.isCanary) {
+    report(
+      'CanaryNotServed',
+      'canaries are not supported, so this Ingress gets no requests: use an HTTPRoute with weights',
+    );
+    return { routes: [], certificates };
+  }
+  const hosts = [...new Set(rules.map(({ host = '' }) => host))];
+  const shared: HostSettings = {
+    ingress: `${namespace}/${name}`,
+    hosts,
+    // Also while the Secret is missing: that is no reason to serve the host in clear text.
+    tlsHosts: tls
+      .flatMap(({ hosts: named = [] }) => (named.length > 0 ? named : hosts))
+      .filter((host) => host !== ''),
+    home: annotated.settings.home,
+    guards: annotated.missingGuards.filter((guard) => HOST_GUARDS.includes(guard)),
+  };
+  // A certificate without hosts is the default one, and secures only the routes of its own Ingress.
+  const hasDefaultCertificate = certificates.some((one) => one.hosts.includes(''));
   const route = (host: string, path: PathMatch, backend: IngressBackend): HttpRoute => {
     const found = backendOf(backend, namespace, view);
     if ('problem' in found) report('BackendMissing', found.problem);
-    const settings = settingsOf(annotated, path, isAmong(secured, host));
+    const settings = settingsOf(annotated, path, hasDefaultCertificate && host === '');
     return { owner, port: 80, host, path, backends: 'problem' in found ? [] : [found], settings };
   };
   const routes = rules.flatMap(({ host = '', http }) =>
@@ -89,15 +116,14 @@ function readIngress(
       return [];
     }),
   );
-  if (defaultBackend === undefined) return { routes, certificates };
+  if (defaultBackend === undefined) return { routes, certificates, shared };
   const rest = route('', { type: 'prefix', path: '/' }, defaultBackend);
-  if (rules.length === 0) return { routes, certificates, fallback: rest };
+  if (rules.length === 0) return { routes, certificates, shared, fallback: rest };
   // Beside rules, it answers for what their hosts have no path for.
-  const hosts = new Set(rules.map(({ host = '' }) => host));
   const isWhole = (host: string): boolean =>
     routes.some((one) => one.host === host && one.path.type === 'prefix' && one.path.path === '/');
-  const more = [...hosts].filter((host) => !isWhole(host)).map((host) => ({ ...rest, host }));
-  return { routes: [...routes, ...more], certificates };
+  const more = hosts.filter((host) => !isWhole(host)).map((host) => ({ ...rest, host }));
+  return { routes: [...routes, ...more], certificates, shared };
 }
 
 function reportAnnotations(
@@ -110,7 +136,7 @@ function reportAnnotations(
 }
 
 function settingsOf(
-  { settings, rewriteTarget: to, isTlsOnly }: AnnotatedSettings,
+  { settings, rewriteTarget: to }: AnnotatedSettings,
   { type, path }: PathMatch,
   isSecured: boolean,
 ): RouteSettings {
@@ -119,15 +145,11 @@ function settingsOf(
       ? { type: 'pattern', pattern: path, to: target }
       : { type: 'whole', to: target };
   return {
+    ...(isSecured && { isTlsOnly: true }),
     ...settings,
     ...(to !== undefined && { rewrite: rewritten(to) }),
-    ...((isTlsOnly ?? isSecured) && { isTlsOnly: true }),
   };
 }
-
-/** Whether one of these names, of which some have a star for their first label, is for the host. */
-export const isAmong = (names: readonly string[], host: string): boolean =>
-  names.includes(host) || names.includes(host.replace(/^[^.]+/, '*'));
 
 /** `ImplementationSpecific` is like `Prefix`, and `/*` at the end, which some clouds want, means the same. */
 function pathOf({ path = '', pathType }: HTTPIngressPath, isPattern: boolean): PathMatch {

@@ -3,6 +3,8 @@
 import type { NodeCondition } from 'kubernetes-types/core/v1.d.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { findCondition, isConditionTrue } from '../../kinds/meta/conditions.ts';
+import { PROXY } from '../network/port-claims.ts';
+import type { PortTable } from '../network/port-table.ts';
 import type { ObjectView } from '../objects.ts';
 
 export const INGRESS_CONDITION = 'IngressReady';
@@ -97,3 +99,37 @@ export const toldOf = (closed: readonly ClosedNode[]): string =>
     .slice(0, NAMED_LIMIT)
     .map(({ node, message }) => `${node}: ${message}`)
     .join('; ');
+
+/** The machines on which another object owns a port that the proxy listens on. */
+export function portsOfOthers(
+  nodes: readonly Stored<'Node'>[],
+  table: PortTable,
+): readonly ClosedNode[] {
+  const wanted = [...table.contested.values()].flatMap(
+    (queue) => queue.find(({ claimant }) => claimant === PROXY) ?? [],
+  );
+  return wanted.flatMap(({ protocol, port }) =>
+    nodes.flatMap((node) => {
+      const rivals = answersAt(node).flatMap(
+        (address) => table.rivalOf(PROXY, { address, protocol, port }) ?? [],
+      );
+      const message = `port ${port} belongs to ${rivals[0]}`;
+      return rivals.length === 0
+        ? []
+        : { node: node.metadata?.name ?? '', reason: 'PortTaken', message, port };
+    }),
+  );
+}
+
+/** The addresses of the machines that answer on at least one of these ports, sorted. */
+export function addressesFor(
+  nodes: readonly Stored<'Node'>[],
+  ports: readonly number[],
+  closed: readonly ClosedNode[],
+): readonly string[] {
+  const taken = new Set(closed.map(({ node, port }) => `${node} ${port}`));
+  const open = nodes.filter(({ metadata }) =>
+    ports.some((port) => !taken.has(`${metadata?.name} ${port}`)),
+  );
+  return [...new Set(open.flatMap(answersAt))].sort();
+}

@@ -1,9 +1,13 @@
 // Reads the annotations of ingress-nginx that most Ingresses have. Pure.
 
 import { formatCidr, parseAddress, parseCidr } from '../../kinds/values/cidr.ts';
-import type { BackendProtocol, CrossOrigin, RouteSettings } from './route-settings.ts';
-
-const PREFIX = 'nginx.ingress.kubernetes.io/';
+import type {
+  BackendProtocol,
+  ClientLimits,
+  CrossOrigin,
+  RouteSettings,
+} from './route-settings.ts';
+import { NGINX_PREFIX, unsupportedGuards } from './unsupported-guards.ts';
 
 export interface AnnotatedSettings {
   /** For all routes of the Ingress. */
@@ -12,16 +16,17 @@ export interface AnnotatedSettings {
   readonly rewriteTarget?: string;
   /** Whether paths are regular expressions. */
   readonly hasPatterns: boolean;
-  /** Undefined where the existence of a certificate decides. */
-  readonly isTlsOnly?: boolean;
+  /** A canary is meant to get only a part of another Ingress's requests. */
+  readonly isCanary: boolean;
   /** Sentences about annotations that have no effect, with the reason. */
   readonly idle: readonly string[];
   /** Guards that there are not: the routes let nobody in. */
   readonly missingGuards: readonly string[];
 }
 
-/** If these had no effect, a site would be open that its owner thinks closed. */
-const GUARDS = /^auth-(type|url|tls-secret)$/;
+/** If an invalid value of these were ignored, more would be served than the owner intends. */
+const RESTRICTIONS =
+  /-source-range$|^(permanent|temporal)-redirect$|^rewrite-target$|^limit-(rps|rpm|connections)$/;
 /** These say more about one that is read. */
 const WITH_OTHERS = /^auth-/;
 
@@ -32,6 +37,9 @@ const PROTOCOLS: Readonly<Record<string, BackendProtocol>> = {
   GRPC: 'h2c',
   GRPCS: 'h2',
 };
+
+const NGINX_BODY_LIMIT_BYTES = 1 << 20;
+const NGINX_BURST = 5;
 
 const UNITS: Readonly<Record<string, number>> = { '': 1, k: 1 << 10, m: 1 << 20, g: 1 << 30 };
 
@@ -50,15 +58,17 @@ export function readAnnotations(
 ): AnnotatedSettings {
   const given = new Map(
     Object.entries(annotations)
-      .filter(([name]) => name.startsWith(PREFIX))
-      .map(([name, value]) => [name.slice(PREFIX.length), value.trim()]),
+      .filter(([name]) => name.startsWith(NGINX_PREFIX))
+      .map(([name, value]) => [name.slice(NGINX_PREFIX.length), value.trim().replace(/\s+/g, ' ')]),
   );
   const idle: string[] = [];
   const reader = createReader(given, idle);
   const { text, flag, count, list, path } = reader;
   const redirect = redirectOf(reader);
   const protocol = text('backend-protocol', (value) => PROTOCOLS[value.toUpperCase()]);
-  const bodyLimitBytes = text('proxy-body-size', bytesOf);
+  const bodyLimitBytes =
+    text('proxy-body-size', bytesOf) ??
+    (reader.invalid.has('proxy-body-size') ? NGINX_BODY_LIMIT_BYTES : undefined);
   const connectSeconds = count('proxy-connect-timeout');
   const silences = [count('proxy-read-timeout'), count('proxy-send-timeout')];
   const answerSeconds = Math.max(...silences.map((seconds) => seconds ?? 0));
@@ -70,15 +80,28 @@ export function readAnnotations(
   const home = path('app-root');
   const rewriteTarget = path('rewrite-target');
   const hasPatterns = flag('use-regex') === true || /\$\d/.test(rewriteTarget ?? '');
-  const wantsTls = [flag('ssl-redirect'), flag('force-ssl-redirect')];
+  const clientLimits = clientLimitsOf(reader);
+  /** An invalid value counts as true, which serves less. */
+  const isSet = (name: string): boolean => flag(name) ?? reader.invalid.has(name);
+  const isCanary = isSet('canary');
+  const forcesTls = [
+    isSet('force-ssl-redirect'),
+    /^true$/i.test(given.get('ssl-passthrough') ?? ''),
+    annotations['kubernetes.io/ingress.allow-http'] === 'false',
+  ].includes(true);
+  const allowsHttp = flag('ssl-redirect') === false;
+  const isTlsOnly = forcesTls ? true : allowsHttp ? false : undefined;
   const missingGuards = [
-    ...reader.left().filter((name) => GUARDS.test(name)),
+    ...unsupportedGuards(annotations),
+    ...[...reader.invalid].filter((name) => RESTRICTIONS.test(name)).map((name) => `valid ${name}`),
     ...(wrong.length > 0 ? [`source ranges (${wrong.join(', ')} is none)`] : []),
   ];
   idle.push(
     ...reader
       .left()
-      .filter((name) => !GUARDS.test(name) && !(missingGuards.length > 0 && WITH_OTHERS.test(name)))
+      .filter((name) => !missingGuards.includes(name))
+      .filter((name) => !(missingGuards.length > 0 && WITH_OTHERS.test(name)))
+      .filter((name) => !(isCanary && name.startsWith('canary-')))
       .map((name) => `${name} is not known here`),
   );
   return {
@@ -93,12 +116,13 @@ export function readAnnotations(
       ...(answerSeconds > 0 && { answerSeconds }),
       ...(allowed.length > 0 && { sources: allowed.flatMap(rangeOf) }),
       ...(refused.length > 0 && { refusedSources: refused.flatMap(rangeOf) }),
+      ...(clientLimits !== undefined && { clientLimits }),
+      ...(isTlsOnly !== undefined && { isTlsOnly }),
       ...(missingGuards.length > 0 && { answer: 503 }),
     },
     ...(rewriteTarget !== undefined && { rewriteTarget }),
     hasPatterns,
-    ...(wantsTls[1] === true && { isTlsOnly: true }),
-    ...(wantsTls[1] !== true && wantsTls[0] === false && { isTlsOnly: false }),
+    isCanary,
     idle,
     missingGuards,
   };
@@ -113,10 +137,13 @@ interface Reader {
   readonly path: (name: string) => string | undefined;
   /** The names that nobody has read. */
   readonly left: () => readonly string[];
+  /** The names that were read and have a value that is not understood. */
+  readonly invalid: ReadonlySet<string>;
 }
 
 function createReader(given: ReadonlyMap<string, string>, idle: string[]): Reader {
   const read = new Set<string>();
+  const invalid = new Set<string>();
   const text: Reader['text'] = (name, parse) => {
     read.add(name);
     const value = given.get(name);
@@ -124,12 +151,16 @@ function createReader(given: ReadonlyMap<string, string>, idle: string[]): Reade
     // A line break would be the end of a line in the proxy's configuration.
     const parsed = isPrintable(value) ? parse(value) : undefined;
     if (parsed === undefined) idle.push(`${name} is not understood: ${JSON.stringify(value)}`);
+    if (parsed === undefined && value !== '') invalid.add(name);
     return parsed;
   };
   return {
     text,
+    invalid,
     flag: (name) =>
-      text(name, (value) => (/^(true|false)$/i.test(value) ? /^t/i.test(value) : undefined)),
+      text(name, (value) =>
+        /^(true|false|[tf01])$/i.test(value) ? /^[t1]/i.test(value) : undefined,
+      ),
     count: (name) =>
       text(name, (value) => (/^\d{1,6}s?$/.test(value) ? parseInt(value) : undefined)),
     list: (name) =>
@@ -155,7 +186,7 @@ function rangeOf(text: string): readonly string[] {
 }
 
 function bytesOf(value: string): number | undefined {
-  const [, digits, unit] = /^(\d{1,9})([kmg]?)$/i.exec(value) ?? [];
+  const [, digits, unit] = /^(\d{1,9})([kmg]?)i?b?$/i.exec(value) ?? [];
   return digits === undefined ? undefined : Number(digits) * UNITS[unit!.toLowerCase()]!;
 }
 
@@ -169,12 +200,13 @@ function redirectOf({ text, count }: Reader): RouteSettings['redirect'] {
   return lasting === undefined ? undefined : { url: lasting, status };
 }
 
-function crossOriginOf({ text, flag, count, list }: Reader): CrossOrigin {
+/** Undefined if a value is invalid, since its default allows more. */
+function crossOriginOf({ text, flag, count, list, invalid }: Reader): CrossOrigin | undefined {
   const words = (value: string): string | undefined =>
     /^[\w*,\s-]+$/.test(value) ? value : undefined;
   const origins = list('cors-allow-origin');
   const exposed = text('cors-expose-headers', words);
-  return {
+  const crossOrigin = {
     origins: origins.length > 0 ? origins : OPEN_TO_ALL.origins,
     methods: text('cors-allow-methods', words) ?? OPEN_TO_ALL.methods,
     headers: text('cors-allow-headers', words) ?? OPEN_TO_ALL.headers,
@@ -182,6 +214,18 @@ function crossOriginOf({ text, flag, count, list }: Reader): CrossOrigin {
     withCredentials: flag('cors-allow-credentials') ?? OPEN_TO_ALL.withCredentials,
     maxAgeSeconds: count('cors-max-age') ?? OPEN_TO_ALL.maxAgeSeconds,
   };
+  return [...invalid].some((name) => name.startsWith('cors-allow-')) ? undefined : crossOrigin;
+}
+
+function clientLimitsOf({ count, list }: Reader): ClientLimits | undefined {
+  const limits = {
+    perSecond: count('limit-rps') ?? 0,
+    perMinute: count('limit-rpm') ?? 0,
+    connections: count('limit-connections') ?? 0,
+  };
+  const burst = count('limit-burst-multiplier') || NGINX_BURST;
+  const exemptSources = [...list('limit-whitelist'), ...list('limit-allowlist')].flatMap(rangeOf);
+  return Object.values(limits).some(Boolean) ? { ...limits, burst, exemptSources } : undefined;
 }
 
 function cookieOf({ text }: Reader): string | undefined {

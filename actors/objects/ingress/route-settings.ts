@@ -43,6 +43,16 @@ export interface HeaderChange {
 /** `h2c` is HTTP/2 without TLS, and `h2` the same with it, as for gRPC. */
 export type BackendProtocol = 'http' | 'https' | 'h2c' | 'h2';
 
+/** Limits for each client address, on each machine. Zero is no limit. Requests beyond one are answered with 503. */
+export interface ClientLimits {
+  readonly perSecond: number;
+  readonly perMinute: number;
+  readonly connections: number;
+  /** A client may use the allowance of this many seconds or minutes at once. */
+  readonly burst: number;
+  readonly exemptSources: readonly string[];
+}
+
 export interface RouteSettings {
   readonly redirect?: Redirect;
   /** Requests for `/` are sent there. */
@@ -63,6 +73,9 @@ export interface RouteSettings {
   readonly refusedSources?: readonly string[];
   /** Requests without TLS are sent to the same address with it. */
   readonly isTlsOnly?: boolean;
+  /** The same for only these hosts, of a route that serves many. A star stands for one label. */
+  readonly tlsOnlyHosts?: readonly string[];
+  readonly clientLimits?: ClientLimits;
   readonly requestHeaders?: readonly HeaderChange[];
   readonly responseHeaders?: readonly HeaderChange[];
   /** The status of every answer; no Service is asked. */

@@ -5,12 +5,14 @@ import type { Certificate } from './certificates.ts';
 import { gatewayTable } from './gateway/gateway-routes.ts';
 import { arranged, isSamePlace, USUAL_DOORS } from './http-routes.ts';
 import type { Door, HostPlace, HttpRoute, HttpRoutes, RouteOwner } from './http-routes.ts';
-import { isAmong, readIngresses } from './ingress-routes.ts';
+import { isAmong } from './host-settings.ts';
+import { readIngresses } from './ingress-routes.ts';
 import type { IngressTable } from './ingress-routes.ts';
 
-export function httpRoutes(view: Pick<ObjectView, 'get' | 'list'>): HttpRoutes {
+/** With `node`, Gateways that ask for addresses of other machines are left out. */
+export function httpRoutes(view: Pick<ObjectView, 'get' | 'list'>, node?: string): HttpRoutes {
   const ingresses = readIngresses(view);
-  const gateways = gatewayTable(view);
+  const gateways = gatewayTable(view, node);
   const { hosts, problems } = arranged([...ingresses.routes, ...gateways.routes], gateways.places);
   const hasIngresses = ingresses.routes.length > 0 || ingresses.fallback !== undefined;
   const doors = [...(hasIngresses ? USUAL_DOORS : []), ...gateways.doors];

@@ -1,6 +1,7 @@
 // Lists all duties of this folder, for the peer to run.
 
 import type { Store } from '../../../consensus/index.ts';
+import { createPortWatch } from '../../objects/network/port-watch.ts';
 import type { Objects } from '../../objects/objects.ts';
 import { controllerDuty } from '../duties/controller-actor.ts';
 import type { DutyDefinition } from '../duties/duty.ts';
@@ -14,10 +15,12 @@ export const addressingDuties = (
   store: Pick<Store, 'view' | 'watch'>,
   objects: Objects,
   membership: Membership,
+  /** The ports of this peer, which stand for those of all. */
+  ownPorts: readonly number[] = [],
 ): readonly DutyDefinition[] =>
   [
     serviceRangeController(store.view),
     serviceAddressController,
     podRangeController(store, membership),
-    loadBalancerController(store),
+    loadBalancerController(store, createPortWatch(store, objects.view), ownPorts),
   ].map((controller) => controllerDuty(controller, objects));

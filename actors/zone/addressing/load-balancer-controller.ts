@@ -3,9 +3,11 @@
 //   no pool             the addresses of all ready machines, or of those with its pods for the policy Local
 //   a pool              one address of it for each family, which belongs to the Service until that is gone
 //   left to others      what they write into the status stays
+//
+// It also records the order in which ports of machines are claimed, and tells claimants that have to wait.
 
-import type { Node, Service } from 'kubernetes-types/core/v1.d.ts';
-import { prefixEnd } from '../../../consensus/index.ts';
+import type { LoadBalancerIngress, Node, Service } from 'kubernetes-types/core/v1.d.ts';
+import { levelKey, prefixEnd } from '../../../consensus/index.ts';
 import type { Compare, Operation, Store, StoreView, WatchEvent } from '../../../consensus/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { findCondition } from '../../kinds/meta/conditions.ts';
@@ -19,34 +21,40 @@ import {
   poolKey,
   poolPrefix,
 } from '../../objects/network/address-pool.ts';
-import { SSH_PORT } from '../../objects/network/machine-ports.ts';
-import { isLeftToOthers, wantedAddresses } from '../../objects/network/load-balancing.ts';
+import {
+  isExcludedFromBalancers,
+  isLoopback,
+  SSH_PORT,
+} from '../../objects/network/machine-ports.ts';
+import { isBalancedHere } from '../../objects/network/port-claims.ts';
+import type { PortTable } from '../../objects/network/port-table.ts';
+import type { PortWatch } from '../../objects/network/port-watch.ts';
+import { wantedAddresses } from '../../objects/network/load-balancing.ts';
 import { familyOf } from '../../objects/network/range-rules.ts';
 import { takenByMachines } from '../../objects/network/reserved-addresses.ts';
 import type { IpFamily } from '../../objects/network/range-rules.ts';
 import { networkKey, networkOf } from '../../objects/network/zone-network.ts';
 import type { ObjectView, ObjectWrite } from '../../objects/objects.ts';
-import { storeKey } from '../../objects/store/object-keys.ts';
-import { readOrigin } from '../../objects/zones/origins.ts';
 import { SERVICE_LABEL, slicesOfService } from '../../objects/service-slices.ts';
 import type { Controller, Note, Plan } from '../duties/controller.ts';
 import { NO_PLAN, parseWorkKey, workKey } from '../duties/controller.ts';
+import { planConflictEvents, planPortOrder, reachableEntries } from './port-conflicts.ts';
 
 /** Clients use the first few in any case, and each change of a machine writes them all. */
 const MACHINES_LIMIT = 64;
-const EXCLUDED = 'node.kubernetes.io/exclude-from-external-load-balancers';
+/** The work keys for the ports of all machines. Those of Services have a slash. */
+const [ORDER, CONFLICTS] = ['order', 'conflicts'];
 
 /** By which others reach a machine; none while it is not ready. */
-function addressesOf({ metadata, status }: Readonly<Node>): readonly string[] {
+function addressesOf(node: Readonly<Node>): readonly string[] {
+  const { status } = node;
   const isReady = findCondition(status?.conditions, 'Ready')?.status === 'True';
-  if (!isReady || metadata?.labels?.[EXCLUDED] !== undefined) return [];
+  if (!isReady || isExcludedFromBalancers(node)) return [];
   const of = (kind: string): readonly string[] =>
     (status?.addresses ?? []).filter(({ type }) => type === kind).map(({ address }) => address);
   const outer = of('ExternalIP');
   return outer.length > 0 ? outer : of('InternalIP');
 }
-
-const isLoopback = (address: string): boolean => /^(127\.|::1$)/.test(address);
 
 /** The machines that serve it, always in the same order. */
 function machinesFor(view: ObjectView, { metadata, spec }: Stored<'Service'>): readonly string[] {
@@ -67,7 +75,7 @@ function machinesFor(view: ObjectView, { metadata, spec }: Stored<'Service'>): r
     .filter((address) => families.includes(familyOf(address)));
   // Machines whose pods are processes have loopback addresses, which others cannot use.
   const outer = all.filter((address) => !isLoopback(address));
-  return (outer.length > 0 ? outer : all).slice(0, MACHINES_LIMIT);
+  return outer.length > 0 ? outer : all;
 }
 
 /** What one Service has of the pool, and what it gets. */
@@ -135,24 +143,28 @@ const warning = (about: Service, message: string): Note => ({
 
 function statusWrites(
   service: Stored<'Service'>,
-  addresses: readonly string[],
+  entries: readonly LoadBalancerIngress[],
 ): readonly ObjectWrite[] {
-  const ingress = addresses.map((ip) => ({ ip, ipMode: 'VIP' }));
+  const ingress = entries.slice(0, MACHINES_LIMIT).map((entry) => ({ ...entry, ipMode: 'VIP' }));
   const loadBalancer = ingress.length === 0 ? {} : { ingress };
   if (sameJson(service.status?.loadBalancer ?? {}, loadBalancer)) return [];
   const object = { ...service, status: { ...service.status, loadBalancer } };
   return [{ type: 'update', kind: 'Service', object }];
 }
 
-function reconcile(view: ObjectView, records: StoreView, key: string): Plan {
+function reconcile(
+  view: ObjectView,
+  records: StoreView,
+  key: string,
+  table: PortTable,
+  peerPorts: readonly number[],
+): Plan {
   const { namespace, name } = parseWorkKey(key);
   const network = networkOf(records);
   const service = view.get('Service', namespace, name);
   const isBalanced =
     service?.spec?.type === 'LoadBalancer' && service.metadata?.deletionTimestamp === undefined;
-  // A copy of another zone's Service shows the addresses that it has there.
-  const isCopy = readOrigin(records, storeKey({ kind: 'Service', namespace, name })) !== undefined;
-  const isOurs = isBalanced && !isCopy && !isLeftToOthers(service, network);
+  const isOurs = service !== undefined && isBalancedHere(service, records);
   const hasPool = network.pool.length > 0;
   const asking = isOurs && hasPool ? service : undefined;
   const share = shareOf(asking, key, network.pool, heldOfPool(records), takenByMachines(view));
@@ -161,8 +173,10 @@ function reconcile(view: ObjectView, records: StoreView, key: string): Plan {
   // Nobody else takes the addresses away from a Service that has become one of another type.
   if (isBalanced && !isOurs) return { writes: [], also };
   const onMachines = isOurs && !hasPool;
-  const machines = onMachines ? machinesFor(view, service) : [];
-  const writes = statusWrites(service, [...share.addresses, ...machines]);
+  const entries = onMachines
+    ? reachableEntries(service, machinesFor(view, service), table, peerPorts)
+    : share.addresses.map((ip) => ({ ip }));
+  const writes = statusWrites(service, entries);
   return { writes, also, notes: [...share.notes, ...(onMachines ? sshNotes(service) : [])] };
 }
 
@@ -187,7 +201,11 @@ const isLocal = (view: ObjectView, namespace: string, name: string): boolean => 
   return spec?.type === 'LoadBalancer' && spec.externalTrafficPolicy === 'Local';
 };
 
-export const loadBalancerController = (store: Pick<Store, 'view' | 'watch'>): Controller => ({
+export const loadBalancerController = (
+  store: Pick<Store, 'view' | 'watch'>,
+  ports: PortWatch,
+  ownPorts: readonly number[],
+): Controller => ({
   name: LOAD_BALANCER_DUTY,
   writes: { Service: ['update-status'] },
   kinds: ['Service', 'Node', 'EndpointSlice'],
@@ -211,7 +229,10 @@ export const loadBalancerController = (store: Pick<Store, 'view' | 'watch'>): Co
       const waiting = balanced(view).filter(({ status }) => !status?.loadBalancer?.ingress?.length);
       concerned(waiting.map(keyOf));
     };
+    const reorder = (): void => concerned([ORDER]);
     const stops = [
+      ports.watch(() => concerned([ORDER, CONFLICTS, ...balanced(view).map(keyOf)])),
+      watchAlways(store, levelKey, `${levelKey}\0`, { events: reorder, skipped: reorder }),
       watchAlways(store, networkKey, `${networkKey}\0`, { events: changed, skipped: changed }),
       watchAlways(store, poolPrefix, prefixEnd(poolPrefix), { events: freed, skipped: changed }),
     ];
@@ -219,7 +240,14 @@ export const loadBalancerController = (store: Pick<Store, 'view' | 'watch'>): Co
   },
   // Also those that have an address and are gone.
   allKeys: (view) => [
+    ORDER,
+    CONFLICTS,
     ...new Set([...balanced(view).map(keyOf), ...heldOfPool(store.view).values()]),
   ],
-  reconcile: (view, key) => reconcile(view, store.view, key),
+  reconcile: (view, key, moment) => {
+    const peerPorts = [...ownPorts, networkOf(store.view).podPort];
+    if (key === ORDER) return planPortOrder(ports.table(), store.view, moment.nowMs);
+    if (key === CONFLICTS) return planConflictEvents(ports.table(), view, peerPorts, moment);
+    return reconcile(view, store.view, key, ports.table(), peerPorts);
+  },
 });

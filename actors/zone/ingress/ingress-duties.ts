@@ -1,6 +1,7 @@
 // Lists all duties of this folder, for the peer to run.
 
 import type { Store } from '../../../consensus/index.ts';
+import { createPortWatch } from '../../objects/network/port-watch.ts';
 import type { Objects } from '../../objects/objects.ts';
 import { controllerDuty } from '../duties/controller-actor.ts';
 import type { DutyDefinition } from '../duties/duty.ts';
@@ -21,10 +22,10 @@ export const ingressDuties = (
 ): readonly DutyDefinition[] => [
   ...[
     founder(ingressClassFounding, store.view),
-    ingressStatusController,
+    ingressStatusController(createPortWatch(store, objects.view)),
     ingressNotes(),
     gatewayDefinitions(store.view),
-    gatewayController(store.view),
+    gatewayController(store.view, createPortWatch(store, objects.view)),
     gatewayServiceController(store),
   ].map((controller) => controllerDuty(controller, objects)),
   ...(acme === undefined ? [] : [acmeDuty(objects, acme)]),

@@ -1,7 +1,8 @@
 // The controller that writes into each Ingress where it is answered.
 
 import { servedClassOf } from '../../objects/ingress/ingress-classes.ts';
-import { answersAt, answeringAddresses } from '../../objects/ingress/ingress-standing.ts';
+import { addressesFor, answersAt, portsOfOthers } from '../../objects/ingress/ingress-standing.ts';
+import type { PortWatch } from '../../objects/network/port-watch.ts';
 import type { ObjectChange, ObjectView } from '../../objects/objects.ts';
 import { sameValue } from '../../kinds/rules/field-rules.ts';
 import type { Stored } from '../../kinds/kinds.ts';
@@ -22,22 +23,27 @@ function keysOf(change: ObjectChange, view: ObjectView): readonly string[] {
   return sameValue(next, old) ? [] : allKeys(view);
 }
 
-function reconcile(view: ObjectView, key: string): Plan {
+function reconcile(view: ObjectView, key: string, ports: PortWatch): Plan {
   const { namespace, name } = parseWorkKey(key);
   const ingress = view.get('Ingress', namespace, name);
   if (ingress === undefined || servedClassOf(ingress, view) === undefined) return NO_PLAN;
-  const places = answeringAddresses(view).map((ip) => ({ ip }));
+  const nodes = view.list('Node');
+  const port = (ingress.spec?.tls ?? []).length > 0 ? 443 : 80;
+  const places = addressesFor(nodes, [port], portsOfOthers(nodes, ports.table())).map((ip) => ({
+    ip,
+  }));
   if (sameValue(places, ingress.status?.loadBalancer?.ingress ?? [])) return NO_PLAN;
   const status = { loadBalancer: places.length === 0 ? {} : { ingress: places } };
   return { writes: [{ type: 'update', kind: 'Ingress', object: { ...ingress, status } }] };
 }
 
-export const ingressStatusController: Controller = {
+export const ingressStatusController = (ports: PortWatch): Controller => ({
   name: 'ingress-status',
   writes: { Ingress: ['update-status'] },
   awaits: ['Ingress'],
   kinds: ['Ingress', 'IngressClass', 'Node'],
   keysOf,
+  watchRecords: (view, concerned) => ports.watch(() => concerned(allKeys(view))),
   allKeys,
-  reconcile,
-};
+  reconcile: (view, key) => reconcile(view, key, ports),
+});

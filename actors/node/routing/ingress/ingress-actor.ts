@@ -13,6 +13,8 @@ import { GATEWAY_KINDS } from '../../../objects/ingress/gateway/gateway-kinds.ts
 import type { HttpBackend, HttpRoutes } from '../../../objects/ingress/http-routes.ts';
 import { standingWithout } from '../../../objects/ingress/ingress-standing.ts';
 import type { IngressStanding } from '../../../objects/ingress/ingress-standing.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
+import { addressesOfNode } from '../../../objects/network/machine-ports.ts';
 import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
 import { servicesOfChange } from '../../../objects/service-slices.ts';
 import { changesStanding, createKeptOutlook, standingOf } from '../kept-outlook.ts';
@@ -168,7 +170,7 @@ export const ingressActor: Actor<IngressMessage, IngressState, IngressOptions> =
 };
 
 function follow(
-  { view, mesh, ways }: IngressOptions,
+  { nodeName, view, mesh, ways }: IngressOptions,
   news: News,
   noted: () => void,
 ): readonly (() => void)[] {
@@ -185,6 +187,13 @@ function follow(
     noted();
   };
   return [
+    view.watch(['Node'], (change) => {
+      if (change.key.name !== nodeName) return;
+      const [next, old] = [change.object, change.previous].map((one) =>
+        addressesOfNode(one as Stored<'Node'>).join(),
+      );
+      if (next !== old) changed(change);
+    }),
     view.watch([...WATCHED, ...Object.values(GATEWAY_KINDS)], changed),
     mesh.onMember((event) => {
       if (changesStanding(event)) ofMembers();
@@ -216,7 +225,7 @@ function look(state: IngressState, ctx: Ctx): void {
 
 function serve(state: IngressState, ctx: Ctx): void {
   const { view, news, outlook, servers, proxy, refused } = state;
-  if (news.ofRoutes || state.routes === undefined) state.routes = httpRoutes(view);
+  if (news.ofRoutes || state.routes === undefined) state.routes = httpRoutes(view, state.nodeName);
   if (news.ofMembers) outlook.renew();
   if (news.ofMembers || news.ofRoutes) servers.clear();
   for (const service of news.services) servers.delete(service);

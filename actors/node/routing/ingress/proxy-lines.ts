@@ -3,6 +3,7 @@
 import { createHash } from 'node:crypto';
 import type { HttpRoute, RequestCondition } from '../../../objects/ingress/http-routes.ts';
 import type {
+  ClientLimits,
   CrossOrigin,
   HeaderChange,
   PathChange,
@@ -82,11 +83,8 @@ export function sectionLines(settings: RouteSettings): readonly string[] {
     ...(sources.length === 0 ? [] : ['http-request deny if !allowed']),
     ...sourceLines('refused', refusedSources),
     ...(refusedSources.length === 0 ? [] : ['http-request deny if refused']),
-    ...(settings.isTlsOnly === true
-      ? [
-          'http-request redirect location https://%[var(txn.host)]%[var(txn.tls)]%[pathq] code 308 if !{ ssl_fc }',
-        ]
-      : []),
+    ...tlsLines(settings),
+    ...(settings.clientLimits === undefined ? [] : limitLines(settings.clientLimits)),
     ...(bodyLimitBytes === undefined
       ? []
       : [`http-request deny deny_status 413 if { req.body_size gt ${bodyLimitBytes} }`]),
@@ -99,6 +97,35 @@ export function sectionLines(settings: RouteSettings): readonly string[] {
     ...responseHeaders.map((change) => `http-response ${headerWords(change)}`),
     ...(rewrite === undefined ? [] : [pathLine(rewrite)]),
     ...(host === undefined ? [] : [`http-request set-header Host ${literal(host)}`]),
+  ];
+}
+
+function tlsLines({ isTlsOnly, tlsOnlyHosts = [] }: RouteSettings): readonly string[] {
+  const redirect =
+    'http-request redirect location https://%[var(txn.host)]%[var(txn.tls)]%[pathq] code 308 if !{ ssl_fc }';
+  if (isTlsOnly === true) return [redirect];
+  const hosts = tlsOnlyHosts.map((host) =>
+    host.startsWith('*')
+      ? `acl secured var(txn.host) -m reg ${quoted(`^[^.]+${escaped(host.slice(1))}$`)}`
+      : `acl secured var(txn.host) -m str ${quoted(host)}`,
+  );
+  return hosts.length === 0 ? [] : [...hosts, `${redirect} secured`];
+}
+
+/** Counts only the requests that pass, over `burst` seconds (gpc0) and `burst` minutes (gpc1). */
+function limitLines(limits: ClientLimits): readonly string[] {
+  const { perSecond, perMinute, connections, burst, exemptSources } = limits;
+  const refuse = (counter: string, most: number): readonly string[] =>
+    most === 0 ? [] : [`http-request deny deny_status 503 if { ${counter} ${most} }`];
+  return [
+    `stick-table type ipv6 size 100k expire ${2 * burst}m store conn_cur,gpc0_rate(${burst}s),gpc1_rate(${burst}m)`,
+    ...sourceLines('exempt', exemptSources),
+    `http-request track-sc0 src${exemptSources.length === 0 ? '' : ' if !exempt'}`,
+    ...refuse('sc0_conn_cur gt', connections),
+    ...refuse('sc0_gpc0_rate ge', perSecond * burst),
+    ...refuse('sc0_gpc1_rate ge', perMinute * burst),
+    'http-request sc-inc-gpc0(0)',
+    'http-request sc-inc-gpc1(0)',
   ];
 }
 

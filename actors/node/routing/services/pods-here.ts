@@ -51,16 +51,16 @@ export function hostPortPlaces(
 /**
  * Tells the kernel of the pods here, and of their ports, but for what `isKept`: a pod that took the ports of the peer
  * would cut it off, and then do the same at the next machine. `stray` hears of ports at addresses that this machine does
- * not have. Returns a function that stops it.
+ * not have. Call `refresh` when the answers of `isKept` change.
  */
 export function followPodsHere(
   view: Pick<ObjectView, 'podsOnNode' | 'watch'>,
   node: string,
   nodeAddresses: readonly string[],
   kernel: Pick<KernelServices, 'put' | 'putPod' | 'isOwnAddress'>,
-  isKept: (address: string, port: number) => boolean,
+  isKept: (place: Place, pod: Stored<'Pod'>) => boolean,
   stray: (pod: string, address: string) => void,
-): () => void {
+): { readonly refresh: () => void; readonly stop: () => void } {
   const addresses = new Map<string, string>();
   /** By pod, the addresses that it named, and that were looked at. */
   const named = new Map<string, ReadonlySet<string>>();
@@ -80,7 +80,7 @@ export function followPodsHere(
   const put = (pod: Stored<'Pod'>, isHere: boolean): void => {
     const uid = pod.metadata?.uid ?? '';
     const places = isHere ? hostPortPlaces(pod, nodeAddresses) : [];
-    const free = places.filter(({ address, port }) => !isKept(address, port));
+    const free = places.filter((place) => !isKept(place, pod));
     kernel.put(`pod ${uid}`, free, () => undefined);
     examine(pod, free);
     const [old, next] = [addresses.get(uid), isHere ? ownAddress(pod) : undefined];
@@ -92,9 +92,11 @@ export function followPodsHere(
     addresses.set(uid, next);
     kernel.putPod(next, true);
   };
-  for (const pod of view.podsOnNode(node)) put(pod, true);
-  return view.watch(['Pod'], ({ object, previous }) => {
+  const refresh = (): void => view.podsOnNode(node).forEach((pod) => put(pod, true));
+  refresh();
+  const stop = view.watch(['Pod'], ({ object, previous }) => {
     const pod = (object ?? previous) as Stored<'Pod'> | undefined;
     if (pod?.spec?.nodeName === node) put(pod, object !== undefined);
   });
+  return { refresh, stop };
 }

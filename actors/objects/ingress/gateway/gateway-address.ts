@@ -32,3 +32,14 @@ export function serviceOf(
 /** Where machines listen for a port of a Gateway; undefined while its Service does not have that port. */
 export const placeOf = (service: Readonly<Service> | undefined, port: number): number | undefined =>
   service === undefined ? port : service.spec?.ports?.find((one) => one.port === port)?.nodePort;
+
+/** Whether a machine with these addresses serves the Gateway. One that names addresses is served at no others. */
+export function isServedAt(
+  gateway: Gateway,
+  view: Pick<ObjectView, 'get'>,
+  machine: readonly string[],
+): boolean {
+  const asked = (gateway.spec.addresses ?? []).flatMap(({ value }) => value ?? []);
+  if (asked.length === 0 || serviceOf(gateway, view) !== undefined) return true;
+  return asked.some((address) => machine.includes(address));
+}

@@ -127,7 +127,8 @@ function judge(
   if (served === undefined) {
     return refused('UnsupportedProtocol', `listeners of protocol ${protocol} are not served`);
   }
-  if (protocol === 'HTTPS' && gateway.spec.tls?.frontend !== undefined) {
+  const isOpened = protocol === 'HTTPS' || (protocol === 'TLS' && tls?.mode !== 'Passthrough');
+  if (isOpened && gateway.spec.tls?.frontend !== undefined) {
     // It would be open to those whom its owner wants to keep out.
     return refused('UnsupportedValue', 'certificates of clients are not checked here');
   }
@@ -135,7 +136,6 @@ function judge(
   const kinds = served.filter((known) =>
     asked.some(({ group = GATEWAY_GROUP, kind }) => group === GATEWAY_GROUP && kind === known),
   );
-  const isOpened = protocol === 'HTTPS' || (protocol === 'TLS' && tls?.mode !== 'Passthrough');
   const certificates = isOpened ? certificatesOf(gateway, listener, door, view) : [];
   const wrong = certificates.find((one): one is Reason => 'reason' in one);
   const unresolved =

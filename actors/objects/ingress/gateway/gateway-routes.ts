@@ -5,6 +5,8 @@ import type { Certificate } from '../certificates.ts';
 import { isSamePlace } from '../http-routes.ts';
 import type { Door, HostPlace, HttpRoute, StreamRoute } from '../http-routes.ts';
 import { backendOf } from './backend-references.ts';
+import { addressesOfNode } from '../../network/machine-ports.ts';
+import { isServedAt } from './gateway-address.ts';
 import { byAge, listGateway, ROUTE_KINDS } from './gateway-kinds.ts';
 import type { Gateway, GatewayRoute, RouteKind } from './gateway-kinds.ts';
 import { isOurs, isServed, listenersOf } from './gateway-listeners.ts';
@@ -29,9 +31,13 @@ interface ServedGateway {
   readonly listeners: readonly JudgedListener[];
 }
 
-export function gatewayTable(view: View): GatewayTable {
+export function gatewayTable(view: View, node?: string): GatewayTable {
+  const here = node === undefined ? undefined : addressesOfNode(view.get('Node', '', node));
   const gateways = listGateway(view, 'Gateway')
     .filter((gateway) => isOurs(gateway, view))
+    // Such a Gateway is not accepted, and its parameters may restrict it.
+    .filter(({ spec }) => spec.infrastructure?.parametersRef === undefined)
+    .filter((gateway) => here === undefined || isServedAt(gateway, view, here))
     .toSorted(byAge)
     .map((gateway): ServedGateway => ({ gateway, listeners: listenersOf(gateway, view) }));
   const served = gateways.flatMap(({ listeners }) => listeners.filter(isServed));

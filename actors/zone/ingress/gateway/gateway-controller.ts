@@ -18,7 +18,13 @@ import type {
   GatewayRoute,
 } from '../../../objects/ingress/gateway/gateway-kinds.ts';
 import { isOurs } from '../../../objects/ingress/gateway/gateway-listeners.ts';
-import { answersAt, closedNodes, closedPorts } from '../../../objects/ingress/ingress-standing.ts';
+import {
+  answersAt,
+  closedNodes,
+  closedPorts,
+  portsOfOthers,
+} from '../../../objects/ingress/ingress-standing.ts';
+import type { PortWatch } from '../../../objects/network/port-watch.ts';
 import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { NO_PLAN } from '../../duties/controller.ts';
@@ -91,6 +97,7 @@ function statusOf(
   kind: (typeof KINDS)[number],
   object: KubernetesObject,
   now: string,
+  ports: PortWatch,
 ): object | undefined {
   if (kind === 'GatewayClass') {
     const one = object as GatewayClass;
@@ -98,14 +105,18 @@ function statusOf(
   }
   if (kind === 'Gateway') {
     const one = object as Gateway;
-    return isOurs(one, view) ? gatewayStatus(one, view, now) : undefined;
+    if (!isOurs(one, view)) return undefined;
+    return gatewayStatus(one, view, now, portsOfOthers(view.list('Node'), ports.table()));
   }
   const route = object as GatewayRoute;
   const status = routeStatus(route, kind, view, now);
   return status.parents.length === 0 && route.status === undefined ? undefined : status;
 }
 
-export const gatewayController = (records: Pick<StoreView, 'get'>): Controller => ({
+export const gatewayController = (
+  records: Pick<StoreView, 'get'>,
+  ports: PortWatch,
+): Controller => ({
   name: NAME,
   writes: { custom: ['create', 'update-status'] },
   kinds: [
@@ -118,13 +129,14 @@ export const gatewayController = (records: Pick<StoreView, 'get'>): Controller =
     'Node',
   ],
   keysOf,
+  watchRecords: (view, concerned) => ports.watch(() => concerned(allKeys(view))),
   allKeys,
   reconcile: (view, key, moment) => {
     if (key === FOUND) return found(view, records, moment);
     const [name, namespace, own] = key.split('/') as [(typeof KINDS)[number], string, string];
     const kind: KindId = GATEWAY_KINDS[name];
     const object = view.get(kind, namespace, own);
-    const status = object && statusOf(view, name, object, timestamp(moment.nowMs));
+    const status = object && statusOf(view, name, object, timestamp(moment.nowMs), ports);
     if (status === undefined || sameValue(status, (object as { status?: object }).status)) {
       return NO_PLAN;
     }

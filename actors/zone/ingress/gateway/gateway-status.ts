@@ -2,6 +2,7 @@
 
 import { withCondition } from '../../../kinds/meta/conditions.ts';
 import {
+  addressesFor,
   answeringAddresses,
   answersAt,
   closedNodes,
@@ -31,7 +32,8 @@ import {
 } from '../../../objects/ingress/gateway/gateway-listeners.ts';
 import type { JudgedListener, Reason } from '../../../objects/ingress/gateway/gateway-listeners.ts';
 import { backendOf } from '../../../objects/ingress/gateway/backend-references.ts';
-import { serviceOf } from '../../../objects/ingress/gateway/gateway-address.ts';
+import { addressesOfNode } from '../../../objects/network/machine-ports.ts';
+import { isServedAt, serviceOf } from '../../../objects/ingress/gateway/gateway-address.ts';
 import { GATEWAY_FEATURES } from '../../../objects/ingress/gateway/gateway-features.ts';
 import { filterSettings } from '../../../objects/ingress/gateway/route-filters.ts';
 import { join, means } from '../../../objects/ingress/gateway/route-parents.ts';
@@ -88,29 +90,40 @@ interface GatewayStatus {
   }[];
 }
 
-export function gatewayStatus(gateway: Gateway, view: View, now: string): object {
+/** `ofOthers` has the ports that other objects own. */
+export function gatewayStatus(
+  gateway: Gateway,
+  view: View,
+  now: string,
+  ofOthers: readonly ClosedNode[] = [],
+): object {
   const { generation } = gateway.metadata ?? {};
   const old: GatewayStatus | undefined = gateway.status;
   const listeners = listenersOf(gateway, view);
   const nodes = view.list('Node');
   const own = serviceOf(gateway, view);
   const machines = answeringAddresses(view);
+  const closed = [...closedPorts(nodes), ...(own === undefined ? ofOthers : [])];
+  const serving = nodes.filter((node) => isServedAt(gateway, view, addressesOfNode(node)));
   const values =
     own === undefined || machines.length === 0
-      ? machines
+      ? addressesFor(
+          serving,
+          listeners.map(({ door }) => door.port),
+          closed,
+        )
       : (own.status?.loadBalancer?.ingress ?? []).map(({ ip = '' }) => ip);
   const addresses = values.map((value) => ({ type: 'IPAddress', value }));
   const isWanted = ({ port }: ClosedNode): boolean =>
     listeners.some(({ door }) => door.port === port);
+  const conflicts = toldOf(closed.filter(isWanted));
   const conditions = conditionsOf(old?.conditions, generation, now, {
     Accepted: acceptance(gateway, listeners),
     Programmed: !listeners.some(isServed)
       ? { reason: 'Invalid', message: 'none of its listeners can be served' }
       : machines.length === 0
         ? { reason: 'AddressNotAssigned', message: unanswered(closedNodes(nodes)) }
-        : (addressTrouble(gateway, values) ?? {
-            message: toldOf(closedPorts(nodes).filter(isWanted)),
-          }),
+        : (addressTrouble(gateway, values, conflicts) ?? { message: conflicts }),
   });
   return {
     addresses,
@@ -122,7 +135,13 @@ export function gatewayStatus(gateway: Gateway, view: View, now: string): object
         name,
         supportedKinds: judged.kinds.map((kind) => ({ group: GATEWAY_GROUP, kind })),
         attachedRoutes: attachedTo(judged, gateway, listeners, view),
-        conditions: listenerConditions(judged, view, before, generation, now),
+        conditions: listenerConditions(
+          judged,
+          portVerdict(judged, closed, view),
+          before,
+          generation,
+          now,
+        ),
       };
     }),
   };
@@ -146,7 +165,7 @@ function acceptance({ spec }: Gateway, listeners: readonly JudgedListener[]): Ve
 }
 
 /** What keeps a Gateway from the addresses that it asks for, or from any. */
-function addressTrouble({ spec }: Gateway, values: readonly string[]): Verdict {
+function addressTrouble({ spec }: Gateway, values: readonly string[], conflicts: string): Verdict {
   const missing = (spec.addresses ?? []).flatMap(({ value }) =>
     value === undefined || values.includes(value) ? [] : [value],
   );
@@ -156,7 +175,7 @@ function addressTrouble({ spec }: Gateway, values: readonly string[]): Verdict {
   }
   return values.length > 0
     ? undefined
-    : { reason: 'AddressNotAssigned', message: 'no address of the pool is free' };
+    : { reason: 'AddressNotAssigned', message: conflicts || 'no address of the pool is free' };
 }
 
 const unanswered = (closed: readonly ClosedNode[]): string =>
@@ -164,9 +183,9 @@ const unanswered = (closed: readonly ClosedNode[]): string =>
     ? 'no machine answers for it yet'
     : `no machine answers for it: ${toldOf(closed)}`;
 
-/** Whether other programs have the port of a listener, on some machines or on all that answer. */
-function portVerdict({ door }: JudgedListener, view: View): Verdict {
-  const closed = closedPorts(view.list('Node')).filter(({ port }) => port === door.port);
+/** Whether others have the port of a listener, on some machines or on all that answer. */
+function portVerdict({ door }: JudgedListener, all: readonly ClosedNode[], view: View): Verdict {
+  const closed = all.filter(({ port }) => port === door.port);
   if (closed.length === 0) return undefined;
   const answering = view.list('Node').filter((node) => answersAt(node).length > 0);
   const message = toldOf(closed);
@@ -175,13 +194,13 @@ function portVerdict({ door }: JudgedListener, view: View): Verdict {
 
 function listenerConditions(
   judged: JudgedListener,
-  view: View,
+  port: Verdict,
   old: readonly GatewayCondition[] | undefined,
   generation: number | undefined,
   now: string,
 ): readonly GatewayCondition[] {
   const { refusal, conflict, unresolved } = judged;
-  const accepted = refusal ?? conflict ?? portVerdict(judged, view);
+  const accepted = refusal ?? conflict ?? port;
   const wrong = [accepted, unresolved].find(isBad);
   const conditions = conditionsOf(old, generation, now, {
     Accepted: accepted,

@@ -252,3 +252,68 @@ describe('the routes of Ingresses', () => {
     );
   });
 });
+
+describe('an annotation that narrows what is served', () => {
+  const N = 'nginx.ingress.kubernetes.io/';
+  const settingsWith = (annotations: Readonly<Record<string, string>>) =>
+    routeOf(routesOf(ingress('one', rules('x.org / Prefix a'), annotations)), 'x.org', '/')!
+      .settings;
+
+  it('gives a canary no requests, also as the older Ingress or alone, and says so', () => {
+    for (const value of ['true', 'True', '1', 'yes']) {
+      const spec = { ...rules('x.org / Prefix b', 'x.org /new Prefix b'), defaultBackend: to('b') };
+      const canary = ingress('canary', spec, { [`${N}canary`]: value, [`${N}canary-weight`]: '5' });
+      const routes = routesOf(canary, ingress('main', rules('x.org / Prefix a')));
+      assert.deepEqual([answer(routes, 'x.org/'), answer(routes, 'x.org/new')], ['a', 'a']);
+      assert.ok(routes.problems.every(({ owner }) => owner.name === 'canary'));
+      assert.ok(routes.problems.some(({ reason }) => reason === 'CanaryNotServed'));
+      assert.equal(answer(routesOf(canary), 'x.org/'), '404');
+    }
+  });
+
+  it('closes the Ingress if it is unsupported or invalid', () => {
+    for (const [name, value] of [
+      [`${N}configuration-snippet`, 'allow 10.0.0.0/8;\ndeny all;'],
+      [`${N}server-snippet`, 'location /metrics { return 403; }'],
+      [`${N}modsecurity-snippet`, 'SecRuleEngine On'],
+      [`${N}rewrite-target`, '/public?only=1'],
+      [`${N}permanent-redirect`, 'new.org'],
+      [`${N}limit-rps`, 'few'],
+      ['ingress.kubernetes.io/whitelist-source-range', '10.0.0.0/8'],
+      ['traefik.ingress.kubernetes.io/router.middlewares', 'default-login@kubernetescrd'],
+    ] as const) {
+      assert.equal(settingsWith({ [name]: value }).answer, 503, name);
+    }
+    const harmless = { [`${N}configuration-snippet`]: 'more_set_headers "X-Frame-Options: deny";' };
+    assert.deepEqual(settingsWith({ ...harmless, 'example.org/plugins': 'a' }), {});
+  });
+
+  it('never falls back to a wider default', () => {
+    const ranges = { [`${N}whitelist-source-range`]: '10.0.0.0/8,\n192.0.2.0/24\n' };
+    assert.deepEqual(settingsWith(ranges), { sources: ['10.0.0.0/8', '192.0.2.0/24'] });
+    const cors = { [`${N}enable-cors`]: 'true', [`${N}cors-allow-credentials`]: 'no' };
+    assert.deepEqual(settingsWith(cors), {});
+    assert.deepEqual(settingsWith({ [`${N}proxy-body-size`]: 'small' }), {
+      bodyLimitBytes: 1 << 20,
+    });
+    assert.deepEqual(settingsWith({ [`${N}force-ssl-redirect`]: 'yes' }), { isTlsOnly: true });
+    assert.deepEqual(settingsWith({ 'kubernetes.io/ingress.allow-http': 'false' }), {
+      isTlsOnly: true,
+    });
+  });
+
+  it('applies to all Ingresses of the host if it is a setting of the host', () => {
+    const routes = routesOf(
+      ingress('open', rules('x.org / Prefix a', 'y.org / Prefix a')),
+      ingress('guarded', rules('x.org /b Prefix b'), { [`${N}auth-tls-secret`]: 'ca' }),
+      ingress('home', rules('y.org /b Prefix b'), { [`${N}app-root`]: '/b' }),
+    );
+    assert.deepEqual(routeOf(routes, 'x.org', '/')!.settings, { answer: 503 });
+    assert.deepEqual(routeOf(routes, 'y.org', '/')!.settings, { home: '/b' });
+    const closed = routes.problems.filter(({ reason }) => reason === 'Closed');
+    assert.deepEqual(
+      closed.map(({ owner }) => owner.name),
+      ['guarded', 'open'],
+    );
+  });
+});

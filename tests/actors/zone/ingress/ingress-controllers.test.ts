@@ -11,6 +11,8 @@ import {
   routeStatus,
 } from '../../../../actors/zone/ingress/gateway/gateway-status.ts';
 import { ingressNotes } from '../../../../actors/zone/ingress/ingress-notes.ts';
+import { createPortWatch } from '../../../../actors/objects/network/port-watch.ts';
+import { createMemoryStore } from '../../objects/memory-store.ts';
 import { ingressStatusController } from '../../../../actors/zone/ingress/ingress-status-controller.ts';
 import { createSeededRandom } from '../../../../runtime/index.ts';
 import { createAuthority } from '../../api/certificates.ts';
@@ -75,7 +77,9 @@ describe('an Ingress is told', () => {
       node('a', '192.0.2.1', 'Answers'),
       node('c', '192.0.2.3', 'PortTaken'),
     ]);
-    const { writes } = ingressStatusController.reconcile(view, 'default/shop', moment);
+    const { writes } = ingressStatusController(
+      createPortWatch(createMemoryStore(), view),
+    ).reconcile(view, 'default/shop', moment);
     const { status } = writes[0]!.object as Ingress;
     assert.deepEqual(status?.loadBalancer?.ingress, [{ ip: '192.0.2.1' }, { ip: '192.0.2.2' }]);
   });

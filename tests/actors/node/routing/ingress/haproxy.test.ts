@@ -278,6 +278,44 @@ describe('HAProxy in front of Ingresses', function () {
     assert.notEqual(await certificateOf('x.org'), before);
   });
 
+  it('redirects every route of a TLS host, whichever Ingress has it', async () => {
+    await serve(
+      ingress('main', {
+        ...leading({ 'x.org/a': 'a' }),
+        tls: [{ hosts: ['x.org', 's.w.org', '*.t.org'], secretName: 'missing' }],
+      }),
+      ingress('second', {
+        ...leading({ 'x.org/b': 'b', '*.w.org/': 'b', 'x.org/.well-known/acme-challenge/1': 'b' }),
+      }),
+      ingress('plain', leading({ 'x.org/c': 'c' }), nginx({ 'ssl-redirect': 'false' })),
+      ingress('rest', { defaultBackend: { service: { name: 'c', port: { number: 80 } } } }),
+    );
+    for (const url of ['x.org/a', 'x.org/b', 'x.org/other', 's.w.org/', 'any.t.org/']) {
+      assert.equal(await nameAt(url), '308', url);
+    }
+    for (const url of ['x.org/c', 'p.w.org/', 'y.org/', 'x.org/.well-known/acme-challenge/1']) {
+      assert.equal((await scene.ask(`http://${url}`)).status, 200, url);
+    }
+  });
+
+  it('limits the requests of a client, unless it is exempt', async () => {
+    const limits = { 'limit-rpm': '1', 'limit-rps': '9', 'limit-connections': '9' };
+    await serve(
+      ingress('one', leading({ 'x.org/': 'a' }), nginx(limits)),
+      ingress(
+        'two',
+        leading({ 'y.org/': 'a' }),
+        nginx({ ...limits, 'limit-whitelist': '127.0.0.1' }),
+      ),
+    );
+    for (let i = 0; i < 7; i++) {
+      assert.deepEqual(
+        [await nameAt('x.org/'), await nameAt('y.org/')],
+        [i < 5 ? 'a' : '503', 'a'],
+      );
+    }
+  });
+
   it('does what the usual annotations say', async () => {
     const path = '/shop(/|$)(.*)';
     await serve(

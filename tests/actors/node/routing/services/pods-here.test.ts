@@ -13,7 +13,7 @@ describe('host ports', () => {
       status: { podIP: '10.244.0.1' },
     } as unknown as Stored<'Pod'>;
     const [led, strays]: [Place[], string[]] = [[], []];
-    const stop = followPodsHere(
+    const { stop } = followPodsHere(
       { podsOnNode: () => [pod], watch: () => () => undefined },
       'n',
       ['192.0.2.1'],
@@ -22,7 +22,7 @@ describe('host ports', () => {
         putPod: () => undefined,
         isOwnAddress: (address) => Promise.resolve(address.startsWith('192.0.2.')),
       },
-      (_, port) => port === 7400,
+      ({ port }) => port === 7400,
       (who, address) => strays.push(`${who} ${address}`),
     );
     stop();

@@ -170,3 +170,28 @@ describe('the ports of Gateways', () => {
     assert.deepEqual(doorsOf([tcp('dns', 53), tcp('datagrams', 53, 'UDP')]), [[53, 'tcp']]);
   });
 });
+
+describe('a Gateway field that narrows what is served', () => {
+  const portsAt = (address: string, more: object): readonly number[] => {
+    const listeners = [{ name: 'http', port: 80, protocol: 'HTTP' }];
+    const spec = { gatewayClassName: 'skein', listeners, ...more };
+    const status = { addresses: [{ type: 'InternalIP', address }] };
+    const view = viewOf([
+      ...base,
+      object(GATEWAY_KINDS.Gateway, 'front', spec, 'default'),
+      { kind: 'Node', object: { metadata: { name: 'a' }, status } },
+    ]);
+    return httpRoutes(view, 'a').doors.map(({ port }) => port);
+  };
+
+  it('keeps it to the machines that have its addresses', () => {
+    const addresses = [{ value: '192.0.2.1' }];
+    assert.deepEqual(portsAt('192.0.2.1', { addresses }), [80]);
+    assert.deepEqual(portsAt('192.0.2.2', { addresses }), []);
+  });
+
+  it('closes it if it has parameters', () => {
+    const infrastructure = { parametersRef: { group: '', kind: 'ConfigMap', name: 'internal' } };
+    assert.deepEqual(portsAt('192.0.2.1', { infrastructure }), []);
+  });
+});

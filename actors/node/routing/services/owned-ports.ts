@@ -1,0 +1,69 @@
+// Limits Services and host ports to the ports that they own on this machine.
+
+import type { Logger } from '../../../../runtime/index.ts';
+import { isSshOfMachine } from '../../../objects/network/machine-ports.ts';
+import { podClaimant, serviceClaimant } from '../../../objects/network/port-claims.ts';
+import type { PortWatch } from '../../../objects/network/port-watch.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import type { Route } from '../route-table.ts';
+import type { KernelServices } from './kernel-services.ts';
+import { followPodsHere } from './pods-here.ts';
+import { placesOf } from './service-places.ts';
+import type { Place } from './service-places.ts';
+import type { AddressPort } from '../../../objects/network/port-table.ts';
+
+export interface PortOwnership {
+  /** The name of this peer's Node. */
+  readonly nodeName: string;
+  readonly nodeAddress: string;
+  readonly view: ObjectView;
+  /** The ports at which peers reach each other, which no Service may take from them. */
+  readonly ownPorts?: readonly number[];
+  /** Whether an address is in the ranges of Services. */
+  readonly isClusterAddress?: (address: string) => boolean;
+  /** Absent where the kernel does not route Services. */
+  readonly ports?: PortWatch;
+}
+
+/** Nobody gets the ports of the peer, nor any of the cluster addresses, but for the Service that has it. */
+const isDenied = (
+  { ownPorts = [], isClusterAddress, ports }: PortOwnership,
+  claimant: string,
+  wanted: AddressPort,
+): boolean =>
+  ownPorts.includes(wanted.port) ||
+  isClusterAddress?.(wanted.address) === true ||
+  ports?.table().rivalOf(claimant, wanted) !== undefined;
+
+export const contestedPorts = ({ ports }: PortOwnership): readonly number[] =>
+  [...(ports?.table().contested.values() ?? [])].map(([first]) => first!.port);
+
+export function placesHere(options: PortOwnership, route: Route): readonly Place[] {
+  const { namespace, service, protocol } = route;
+  const claimant = serviceClaimant(namespace, service);
+  return placesOf(
+    route,
+    [options.nodeAddress],
+    (address, port) =>
+      isDenied(options, claimant, { address, protocol, port }) ||
+      isSshOfMachine(options.view, address, port),
+  );
+}
+
+export const followHostPorts = (
+  options: PortOwnership,
+  kernel: KernelServices,
+  log: Logger,
+): ReturnType<typeof followPodsHere> =>
+  followPodsHere(
+    options.view,
+    options.nodeName,
+    [options.nodeAddress],
+    kernel,
+    (place, pod) => isDenied(options, podClaimant(pod), place),
+    (pod, hostIP) =>
+      log.warn('a host port has no effect', {
+        pod,
+        why: `hostIP ${hostIP} is no address of this machine: name one that it has, or none`,
+      }),
+  );
