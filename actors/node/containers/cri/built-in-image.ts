@@ -10,6 +10,7 @@ import type { ContainerdClient } from './containerd-client.ts';
 import { nameImage, untilKnownToCri } from './containerd-content.ts';
 import type { CriClient } from './cri-client.ts';
 
+export const BUILT_IN_USER = 65_535;
 const PROGRAMS = ['/bin/sh', '/bin/sleep'];
 /** Does what `pause` does: waits, reaps orphans, and ends on a signal. */
 const PAUSE = 'trap "exit 0" INT TERM; while :; do sleep 86400 & wait; done';
@@ -52,7 +53,11 @@ function blobsOf(layerData: Buffer) {
   const configData = json({
     os: 'linux',
     architecture: process.arch === 'x64' ? 'amd64' : process.arch,
-    config: { User: '65535:65535', Env: ['PATH=/bin'], Entrypoint: ['/bin/sh', '-c', PAUSE] },
+    config: {
+      User: `${BUILT_IN_USER}:${BUILT_IN_USER}`,
+      Env: ['PATH=/bin'],
+      Entrypoint: ['/bin/sh', '-c', PAUSE],
+    },
     rootfs: { type: 'layers', diff_ids: [layer.digest] },
   });
   const config = descriptorOf('config.v1+json', configData);

@@ -2,7 +2,8 @@
 
 import { createSingleFlight, ok } from '../../../../runtime/index.ts';
 import type { Logger, Result, SkeinError } from '../../../../runtime/index.ts';
-import { isBuiltInImage } from './built-in-image.ts';
+import { BUILT_IN_IMAGE } from '../../../objects/images/built-in-image.ts';
+import { BUILT_IN_USER, isBuiltInImage } from './built-in-image.ts';
 import type { ImportBuiltInImage } from './built-in-image.ts';
 import type { CriClient } from './cri-client.ts';
 
@@ -53,10 +54,21 @@ export function provideSandboxImage(
     pullLater(image);
     return true;
   };
+  /** containerd 2 does not name its sandbox image, but an earlier run of the peer may have replaced it. */
+  const resumeRetries = async (): Promise<void> => {
+    const listed = await client.call('ListImages', {});
+    for (const { id, repoTags, uid } of listed.ok ? listed.value.images : []) {
+      const image = repoTags.find((tag) => tag !== BUILT_IN_IMAGE);
+      if (image === undefined || uid?.value !== BUILT_IN_USER) continue;
+      const found = await client.call('ImageStatus', { image: { image: id }, verbose: true });
+      if (found.ok && isBuiltInImage(found.value.info)) pullLater(image, 0);
+    }
+  };
   /** Other errors are left to the request that follows. */
   const pullOrReplace = async (): Promise<void> => {
     const name = await sandboxImageName(client);
-    if (!name.ok || name.value === undefined) return;
+    if (!name.ok) return;
+    if (name.value === undefined) return resumeRetries();
     const request = { image: { image: name.value } };
     const found = await client.call('ImageStatus', { ...request, verbose: true });
     if (found.ok && isBuiltInImage(found.value.info)) pullLater(name.value, 0);

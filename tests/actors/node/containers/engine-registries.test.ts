@@ -80,14 +80,21 @@ describe("containerd's registry configuration", () => {
 });
 
 describe('the sandbox image', () => {
-  for (const before of ['none', 'built-in']) {
-    it(`is pulled again until it replaces the built-in image (at first: ${before})`, async () => {
+  const named = '{"sandboxImage": "pause:1"}';
+  for (const [before, config] of [
+    ['none', named],
+    ['built-in', named],
+    ['built-in', '{}'],
+  ]) {
+    it(`is pulled again until it replaces the built-in image (${before}, ${config})`, async () => {
       let image = before;
       let failures = 3;
       let notify = (): void => undefined;
       const pulled = new Promise<void>((resolve) => (notify = resolve));
       const engine = engineWith({
-        Status: () => ok({ info: { config: '{"sandboxImage": "pause:1"}' } }),
+        Status: () => ok({ info: { config } }),
+        ListImages: () =>
+          ok({ images: [{ id: 'a', repoTags: ['pause:1'], uid: { value: 65_535 } }] }),
         ImageStatus: () =>
           ok({
             image: image === 'none' ? null : {},
