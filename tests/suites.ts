@@ -88,6 +88,7 @@ export const PARTS: readonly Part[] = [
       'actors/node/containers/csi/shared-directories',
       'actors/node/containers/process-confinement',
       'actors/node/containers/process-pods',
+      'actors/node/containers/volumes/claim-ownership',
       'actors/node/containers/volumes/mounted-volumes',
       'actors/node/containers/volumes/node-volume-disk',
       'actors/node/copies/copy-programs',

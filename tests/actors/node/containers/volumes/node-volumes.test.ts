@@ -1,7 +1,7 @@
 // A pod's volumes over their whole life: made from the store, kept as it says, renewed, and gone.
 
 import assert from 'node:assert/strict';
-import { chmodSync, chownSync, existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Container, Pod, PodSpec } from 'kubernetes-types/core/v1.d.ts';
 import { createBroughtVolumes } from '../../../../../actors/node/containers/volumes/brought-volumes.ts';
@@ -27,7 +27,7 @@ import type { Result, SimulatedPeer, Simulation } from '../../../../../runtime/i
 import { valueOf } from '../driver-compliance.ts';
 import { createStoredObjects } from '../stored-objects.ts';
 import type { StoredObjects } from '../stored-objects.ts';
-import { makeDiskHarness, needsMounts } from './disk-harness.ts';
+import { makeDiskHarness } from './disk-harness.ts';
 import type { DiskHarness } from './disk-harness.ts';
 
 const sandbox: PodSandbox = {
@@ -160,67 +160,6 @@ describe('containers/volumes/node-volumes', () => {
     await objects.remove('ConfigMap', 'settings');
     valueOf(await volumes.prepare(pod));
     assert.equal(readFileSync(colour, 'utf8'), 'blue');
-  });
-
-  describe('a claim with fsGroup', () => {
-    const FS_GROUP = 4_321;
-    const user = { uid: 1_234, gid: 1_234 };
-    let root: string;
-    const start = async (pod: Readonly<Pod>): Promise<void> => {
-      valueOf(await volumes.prepare(pod));
-      valueOf(await volumes.mountsOf(pod, pod.spec!.containers[0]!, { ...sandbox, user }));
-    };
-    const podWithClaim = async (uid: string, status: Pod['status'] = {}): Promise<Pod> => {
-      const pod = await bind([{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }]);
-      const spec = { ...pod.spec!, securityContext: { fsGroup: FS_GROUP } };
-      await objects.remove('Pod', 'web');
-      return { ...pod, metadata: { ...pod.metadata, uid }, spec, status };
-    };
-    const keyFile = (): readonly number[] => {
-      const { gid, mode } = statSync(join(root, 'key'));
-      return [gid, mode & 0o777];
-    };
-    beforeEach(async function () {
-      needsMounts(this);
-      root = valueOf(await harness.disk.makeClaim('pv'));
-      writeFileSync(join(root, 'key'), '', { mode: 0o400 });
-      await objects.put('PersistentVolumeClaim', {
-        metadata: { name: 'data' },
-        spec: { volumeName: 'pv' },
-        status: { phase: 'Bound' },
-      });
-      const { uid = '' } = objects.view.get('PersistentVolumeClaim', 'default', 'data')!.metadata!;
-      await objects.put('PersistentVolume', {
-        metadata: { name: 'pv', namespace: '' },
-        spec: { local: { path: root }, claimRef: { namespace: 'default', name: 'data', uid } },
-      });
-    });
-
-    afterEach(() => harness.disk.removeClaim('pv'));
-
-    it('is prepared once per pod, across restarts of containers and of the peer', async () => {
-      const pod = await podWithClaim('first');
-      await start(pod);
-      assert.deepEqual(keyFile(), [FS_GROUP, 0o660]);
-      chmodSync(join(root, 'key'), 0o400);
-      chownSync(root, 7, 7);
-      await start(pod);
-      await volumes.close();
-      volumes = open(harness.disk);
-      await start(pod);
-      assert.deepEqual([...keyFile(), statSync(root).uid], [FS_GROUP, 0o400, 7]);
-      valueOf(await volumes.release('first'));
-      await start(await podWithClaim('second'));
-      assert.deepEqual(keyFile(), [FS_GROUP, 0o660]);
-    });
-
-    it('is not prepared again for a pod that release 0.2.0 started', async () => {
-      const main = { name: 'main', image: '', imageID: '', ready: false, restartCount: 1 };
-      await start(
-        await podWithClaim('old', { containerStatuses: [{ ...main, containerID: 'a' }] }),
-      );
-      assert.equal(keyFile()[1], 0o400);
-    });
   });
 
   it('goes on to keep them up to date after the peer has started again', async () => {
