@@ -43,6 +43,7 @@ export const LEVELS = [
       'lease-extensions': "A second lease keeps a node's single writers running through a restart.",
       'unfenced-local-writers': 'Single writers with a local volume run without a lease.',
       'volume-schedules': 'Scheduled backups may include the data of volumes.',
+      'port-order': 'The zone records the order in which ports of machines were claimed.',
     },
   },
 ] as const;
