@@ -3,6 +3,7 @@
 export { outliveStrayErrors } from './node/containers/keeper/stray-errors.ts';
 export {
   checkBackup,
+  homeNamespacesIn,
   checkVolume,
   objectsIn,
   openVolume,

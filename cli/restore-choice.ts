@@ -50,8 +50,8 @@ async function restoreChoice(
   }
   const file = resolve(terminal.directory, given);
   if (existsSync(join(dataDirectory, 'membership.json'))) return { file };
-  const { checkBackup, readBackupLabel } = await import('../actors/index.ts');
-  const { cluster, createdAt } = await readBackupLabel(file);
+  const { checkBackup, homeNamespacesIn, readBackupLabel } = await import('../actors/index.ts');
+  const { cluster, zone, createdAt } = await readBackupLabel(file);
   const passphrase = await neededPassphrase(args, terminal);
   const { peers, claims } = await checkBackup(file, passphrase);
   const machines = peers
@@ -60,6 +60,7 @@ async function restoreChoice(
   terminal.err(`Cluster ${cluster} begins again as of ${createdAt}, without its old machines:\n`);
   terminal.err(machines);
   terminal.err(claimsText(given, file, claims));
+  terminal.err(zonesText(zone, await homeNamespacesIn(file, passphrase)));
   if (args.isSet('yes') !== true) await agree(invocation);
   return { file, passphrase };
 }
@@ -83,6 +84,14 @@ function claimsText(given: string, file: string, claims: readonly string[]): str
     )
   );
 }
+
+const zonesText = (zone: string, namespaces: readonly string[]): string =>
+  namespaces.length === 0
+    ? ''
+    : `This zone was the home zone of these namespaces: ${namespaces.join(', ')}. Other zones keep their newer state until you choose:\n` +
+      `  to keep it: skein evacuate ${zone}, and after the namespaces have moved, skein zones open ${zone}\n` +
+      '  to roll it back: skein zones accept NAMESPACE, in each other zone\n' +
+      'Zones that still run release 0.2.0 roll back at once: upgrade them first.\n';
 
 async function agree({ terminal }: Invocation): Promise<void> {
   if (!terminal.isInteractive) {

@@ -6,6 +6,7 @@ import type { ExaminationParts } from '../node/doctor/examination.ts';
 import { parsePeer, peersEnd, peersPrefix } from '../zone/admission/records.ts';
 import type { PeerRecord } from '../zone/admission/records.ts';
 import { troubleWith } from '../zone/backup/backup-schedule.ts';
+import { pendingRollbacks } from '../zone/federation/following/rollback.ts';
 import { hardLosses } from '../zone/federation/shares/loss.ts';
 import type { OpenedParts } from './peer-parts.ts';
 
@@ -35,4 +36,5 @@ export const examinationParts = (
   register: { status: store.status, members: () => membersIn(store) },
   backup: () => troubleWith(store.view, clock.wallMs()),
   losses: () => hardLosses(objects.view, store.view, ties),
+  rollbacks: () => pendingRollbacks(store.view),
 });

@@ -20,6 +20,12 @@ export interface Evacuation {
       readonly to: Readonly<Record<string, number>>;
       readonly addedPrice?: number;
     }[];
+    /** Absent in the answers of 0.2.0. */
+    readonly pinned?: readonly {
+      readonly namespace: string;
+      readonly name: string;
+      readonly claims: readonly string[];
+    }[];
     readonly missingMillis: Readonly<Record<string, number>>;
     /** Absent when another zone was asked. */
     readonly stays?: readonly {
@@ -40,8 +46,9 @@ export const copiesText = (copies: Readonly<Record<string, number>>, sign = ''):
 
 export const priceText = (price: number): string => String(Number(price.toPrecision(2)));
 
-function movesText({ moves }: Evacuation['status']): string {
-  if (moves.length === 0) return 'No copies of shared Deployments run there.\n';
+function movesText({ moves, pinned = [] }: Evacuation['status']): string {
+  if (moves.length === 0)
+    return pinned.length > 0 ? '' : 'No copies of shared Deployments run there.\n';
   const rows = moves.map(({ namespace, name, copies, to, addedPrice = 0 }) => [
     `${namespace}/${name}`,
     String(copies),
@@ -51,7 +58,16 @@ function movesText({ moves }: Evacuation['status']): string {
   return formatTable([['DEPLOYMENT', 'COPIES', 'TO', 'PRICE AN HOUR'], ...rows]);
 }
 
-export function planText({ metadata, status }: Evacuation): string {
+const pinnedText = ({ metadata, status: { pinned = [] } }: Evacuation): string =>
+  pinned
+    .map(
+      ({ namespace, name, claims }) =>
+        `${namespace}/${name} stays in ${metadata.name} with the data of its claim ${claims.join(', ')}, and is down while that zone is.\n`,
+    )
+    .join('');
+
+export function planText(evacuation: Evacuation): string {
+  const { metadata, status } = evacuation;
   const { missingMillis, stays, staying = 0, writes } = status;
   const { name: zone } = metadata;
   const lines = Object.entries(missingMillis).map(([other, millis]) => {
@@ -71,7 +87,7 @@ export function planText({ metadata, status }: Evacuation): string {
     const more = staying > stays.length ? [`and ${staying - stays.length} more pods`] : [];
     lines.push('', formatTable([['STAYS', 'WHY'], ...rows]).trimEnd(), ...more);
   }
-  return `${movesText(status)}${lines.map((line) => `${line}\n`).join('')}`;
+  return `${movesText(status)}${pinnedText(evacuation)}${lines.map((line) => `${line}\n`).join('')}`;
 }
 
 export const evacuateCommand: Command = {
@@ -105,6 +121,10 @@ export const evacuateCommand: Command = {
       terminal.out(`${planText(found)}${next}\n`);
     } else {
       terminal.out(`${zone} is emptied: each copy stops when its replacement is ready.\n`);
+      terminal.out(pinnedText(found));
+      const { staying = 0 } = found.status;
+      if (staying > 0)
+        terminal.out(`Pods that stay: ${staying}. \`skein evacuate ${zone} --plan\` says why.\n`);
       terminal.err(`To let everything return: skein zones open ${zone}\n`);
     }
     return EXIT.done;

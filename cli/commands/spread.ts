@@ -163,7 +163,10 @@ export const spreadCommand: Command = {
       terminal.out(`${namespace}: there is one zone; others have it as soon as they are tied\n`);
       return EXIT.done;
     }
-    terminal.out(spreadText(namespace, await answered(client, path, placed)));
+    const placement = await answered(client, path, placed);
+    terminal.out(spreadText(namespace, placement));
+    const volumes = placement.status?.conditions?.find(({ type }) => type === 'Volumes');
+    if (volumes !== undefined) terminal.err(`Warning: ${volumes.message}\n`);
     return EXIT.done;
   },
 };

@@ -24,7 +24,9 @@ export const zonesAcceptCommand: Command = {
       path: '/apis/skein.dev/v1/acceptances',
       body: { apiVersion: 'skein.dev/v1', kind: 'Acceptance', metadata: { name } },
     });
-    terminal.out(`${name}: what its home does not have is deleted in this zone, too\n`);
+    terminal.out(
+      `${name}: this zone takes the state of the home zone; what that does not have is deleted in this zone, too\n`,
+    );
     return EXIT.done;
   },
 };

@@ -8,6 +8,7 @@ import { createStreamLogger, createSystemClock } from '../../runtime/index.ts';
 import { parseArguments } from '../arguments.ts';
 import type { Invocation } from '../command.ts';
 import { findingLine } from '../commands/doctor.ts';
+import { confirm } from '../confirmation.ts';
 import { refused } from '../failure.ts';
 import type { Arguments } from '../flags.ts';
 import { hostOptions } from '../host-flags.ts';
@@ -32,6 +33,8 @@ interface Installation {
   readonly isService: boolean;
   readonly stored: StoredPeer;
   readonly replacesData: boolean;
+  /** The id of the peer whose data is replaced or lost. */
+  readonly formerPeer: string | undefined;
 }
 
 /** Changes nothing. Throws for a request that cannot be carried out. */
@@ -71,8 +74,28 @@ async function checkRequest(invocation: Invocation): Promise<Installation> {
         'To federate both clusters instead, use `skein zones join`.',
     );
   }
+  const missingPeer =
+    stored.id === undefined ? await confirmMissingData(invocation, dataDirectory) : undefined;
   const options = await withRestoration({ ...invocation, args }, asked);
-  return { options, args, isService: unit !== undefined, stored, replacesData: plan !== 'keep' };
+  const replacesData = plan !== 'keep';
+  const formerPeer = replacesData ? stored.id : missingPeer;
+  return { options, args, isService: unit !== undefined, stored, replacesData, formerPeer };
+}
+
+/** Returns the id of the peer that ran from this empty directory, if there was one and the user gives it up. */
+async function confirmMissingData(
+  { args, terminal }: Invocation,
+  dataDirectory: string,
+): Promise<string | undefined> {
+  const { peer } = readRecord();
+  if (peer?.dataDirectory !== dataDirectory) return undefined;
+  if (args.isSet('yes') === true) return peer.id;
+  const situation =
+    `The data of this machine's peer is missing from ${dataDirectory}. If it is on a disk that is not mounted, ` +
+    'mount that and run this again. Otherwise a new peer starts, and the pods of the previous one are stopped';
+  if (!terminal.isInteractive) throw refused(`${situation}: add --yes to confirm that.`);
+  await confirm(terminal, `${situation}.\nType yes to go on: `);
+  return peer.id;
 }
 
 async function prepareMachine(installation: Installation, terminal: Terminal): Promise<void> {
@@ -88,13 +111,10 @@ async function prepareMachine(installation: Installation, terminal: Terminal): P
 }
 
 /** The pods and the proxy of a peer whose data is replaced or was deleted would hold their ports for ever. */
-async function removeFormerPeer({ options, stored, replacesData }: Installation): Promise<void> {
+async function removeFormerPeer({ options, stored, formerPeer }: Installation): Promise<void> {
   const { dataDirectory, log } = options;
-  const { peer } = readRecord();
-  const isDeleted = peer?.dataDirectory === dataDirectory && stored.id === undefined;
-  const former = replacesData ? stored.id : isDeleted ? peer.id : undefined;
-  if (former === undefined) return;
-  await removePeerWork([former], { dataDirectory, socket: stored.choice?.socket, log });
+  if (formerPeer === undefined) return;
+  await removePeerWork([formerPeer], { dataDirectory, socket: stored.choice?.socket, log });
 }
 
 export async function install(invocation: Invocation): Promise<void> {

@@ -14,6 +14,9 @@ export const installFlags: FlagDefinitions = {
   ...hostFlags,
   join: { value: 'ADDRESS', help: 'join the cluster of this peer; the same as ADDRESS' },
   ...restoreFlags,
+  yes: {
+    help: 'do not ask: the old machines (--restore), or the missing data of this peer, are gone for good',
+  },
   unset: { value: 'FLAG', repeatable: true, help: 'remove a flag that the service has' },
 };
 

@@ -177,8 +177,11 @@ describe('the installation of Skein', function () {
     assert.equal(await docker.run('cat /srv/mine/file'), 'precious\n');
   });
 
-  it('removes the pods and the proxy of a peer whose data directory was deleted', async () => {
-    await bare.run(`skein uninstall; rm -rf /var/lib/skein; ${INSTALL}`);
+  it('removes the pods and the proxy of a peer whose data directory is missing, but only when confirmed', async () => {
+    await bare.run('skein uninstall; rm -rf /var/lib/skein');
+    await assertRefused(bare, INSTALL, /disk that is not mounted[\s\S]*add --yes/);
+    assert.match(await bare.run('cat /proc/[0-9]*/comm || true'), /^nginx$/m);
+    await bare.run(`${INSTALL} --yes`);
     assert.doesNotMatch(await bare.run('cat /proc/[0-9]*/comm || true'), /^(nginx|haproxy)$/m);
   });
 

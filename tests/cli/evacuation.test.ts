@@ -1,6 +1,6 @@
 // What a person is told of copies in several zones: why they are where they are, and what emptying a zone means.
 
-import { equal, match } from 'node:assert/strict';
+import { doesNotMatch, equal, match } from 'node:assert/strict';
 import { evacuations } from '../../actors/peer/resources/skein-evacuations.ts';
 import { explanations } from '../../actors/peer/resources/explanation-resource.ts';
 import { createObjects } from '../../actors/objects/store/object-store.ts';
@@ -98,6 +98,21 @@ describe('copies in several zones, for a person', () => {
     await run('zones', 'open', 'paris');
     await run('zones', 'open', 'aws');
     equal(charterOf(store.view)?.zones['paris']?.isDrained, undefined);
+  });
+
+  it('stay with the data of their claim, which the plan and the evacuation say', async () => {
+    await put(sharesKey(web), {
+      generation: 1,
+      copies: { office: 20 },
+      standIns: {},
+      claims: { data: 'uid' },
+    });
+    for (const flags of [['--plan'], []]) {
+      const out = await run('evacuate', 'office', ...flags);
+      match(out, /default\/web stays in office with the data of its claim data/);
+      doesNotMatch(out, /DEPLOYMENT/);
+    }
+    match(await run('why', 'deployment/web'), /do not fail over/);
   });
 
   it('are not asked for in a zone that nobody knows', async () => {

@@ -19,6 +19,7 @@ import { readObject } from '../../kinds/object-reading.ts';
 import { withDefaultClass } from '../../objects/ingress/ingress-classes.ts';
 import { checkEscalation } from '../authorization/escalation.ts';
 import { refuseForSigner } from '../authorization/signer-rights.ts';
+import { claimWarnings } from '../../objects/zones/claim-zones.ts';
 import type { Exchange } from '../exchange.ts';
 import { namesOf } from '../exchange.ts';
 import type { JsonObject } from '../request/json-object.ts';
@@ -169,7 +170,7 @@ export const updateOf = (part: Part): Seen => ({
 
 /** Tells the user what is deprecated, probably a mistake, or without effect. */
 function warn(
-  { definition, warnings }: Exchange,
+  { definition, warnings, gateway }: Exchange,
   object: KubernetesObject,
   old?: KubernetesObject,
 ): void {
@@ -183,6 +184,7 @@ function warn(
   // After a change of labels or of the status, the user has already seen what has no effect.
   const { generation } = object.metadata ?? {};
   const isSame = generation !== undefined && generation === old?.metadata?.generation;
+  if (!isSame) warnings.push(...claimWarnings(gateway.objects.view, gateway.store.view, object));
   // Hardly anybody changes pods by hand.
   if (!isSame && (old === undefined || kind !== 'Pod'))
     warnings.push(...idleFieldsOf(kind, object));

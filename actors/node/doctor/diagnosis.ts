@@ -14,7 +14,7 @@ import { ingressCheck } from './checks/ingress-check.ts';
 import { kernelCheck } from './checks/kernel-check.ts';
 import { linkCheck } from './checks/link-check.ts';
 import { logCheck } from './checks/log-check.ts';
-import { lossCheck } from './checks/loss-check.ts';
+import { lossCheck, rollbackCheck } from './checks/loss-check.ts';
 import { metricsCheck } from './checks/metrics-check.ts';
 import { openFilesCheck } from './checks/open-files-check.ts';
 import { podNetworkCheck } from './checks/pod-network-check.ts';
@@ -64,6 +64,7 @@ const checks: readonly Check[] = [
   receiverCheck,
   ingressCheck,
   lossCheck,
+  rollbackCheck,
   linkCheck,
   clockCheck,
   versionCheck,

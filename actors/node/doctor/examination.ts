@@ -50,6 +50,13 @@ interface Silence {
 const isAnswer = (one: Examined | Silence): one is Examined => 'wallMs' in one;
 
 /** The data for all checks. */
+/** A zone that waits for the user's decision before it follows a restored home zone. */
+interface PendingRollback {
+  readonly namespace: string;
+  readonly home: string;
+  readonly zone: string;
+}
+
 export interface Examination {
   /** The peers that answered, sorted by name. */
   readonly peers: readonly Examined[];
@@ -65,6 +72,7 @@ export interface Examination {
   readonly servers?: readonly ExtensionServer[];
   /** Losses of a zone for which another one has too little room. */
   readonly losses?: readonly HardLoss[] | undefined;
+  readonly rollbacks?: readonly PendingRollback[] | undefined;
   /** Machines that should answer for Ingresses. */
   readonly closedNodes?: readonly ClosedNode[];
   /** Why authorities are not asked for certificates, although somebody named them. */
@@ -134,6 +142,7 @@ export interface ExaminationParts {
   readonly register?: ZoneRegister;
   readonly backup?: () => BackupTrouble | undefined;
   readonly losses?: () => readonly HardLoss[];
+  readonly rollbacks?: () => readonly PendingRollback[];
 }
 
 export async function examine({
@@ -144,6 +153,7 @@ export async function examine({
   register,
   backup,
   losses,
+  rollbacks,
 }: ExaminationParts): Promise<Examination> {
   const ask = async ({ peer }: Member): Promise<Examined | Silence> => {
     const askedMs = clock.wallMs();
@@ -178,6 +188,7 @@ export async function examine({
     zone: register && zoneOf(register, peers, mesh, view),
     backup: backup?.(),
     losses: losses?.(),
+    rollbacks: rollbacks?.(),
     servers: extensionServers(view),
     closedNodes: [...closedNodes(view.list('Node')), ...closedPorts(view.list('Node'))],
     unasked: view.list('IngressClass').flatMap((one) => authorityProblem(one) ?? []),

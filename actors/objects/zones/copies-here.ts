@@ -42,10 +42,12 @@ export function copiesHere(
 
 /** How many copies each zone has to run, as one of them sees it. Zones without any are left out. */
 export function divide(
-  { copies, standIns }: Shares,
+  { copies, standIns, claims }: Shares,
   self: string,
   absences: Absences,
 ): ReadonlyMap<string, number> {
+  // Replicas with claims stay with their data, whatever happens to their zone.
+  if (claims !== undefined) return new Map(Object.entries(copies).filter(([, count]) => count > 0));
   const zones = Object.keys(copies);
   const stateOf = (zone: string) => absences.get(zone)?.state;
   const heard = zones.filter((zone) => zone === self || stateOf(zone) !== 'silent');

@@ -3,7 +3,8 @@
 //   /skein/zones/origins/registry/services/shop/web    41 paris        its modRevision in the home paris
 //                                                      41 paris UID    and its uid, where the copy has another one
 //
-// Written in the same transaction as the copy, and deleted with it.
+// Written in the same transaction as the copy, and deleted with it. A zone that has become the home deletes the
+// object first and the origin later (0.2.0 never did), so an origin that is older than its object is ignored.
 
 import type { StoreView } from '../../../consensus/index.ts';
 import type { ObjectKey } from '../../kinds/kinds.ts';
@@ -35,8 +36,10 @@ export const formatOrigin = ({ revision, home, uid, isActedOnHere = false }: Ori
 
 /** Undefined when it is no copy. */
 export function readOrigin(view: Records, at: string): Origin | undefined {
-  const [revision, home = '', uid = '-', here] = view.get(originKey(at))?.value.split(' ') ?? [];
-  if (revision === undefined) return undefined;
+  const record = view.get(originKey(at));
+  if (record === undefined || record.modRevision < (view.get(at)?.createRevision ?? 0))
+    return undefined;
+  const [revision, home = '', uid = '-', here] = record.value.split(' ');
   return {
     revision: Number(revision),
     home,

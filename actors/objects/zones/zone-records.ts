@@ -41,6 +41,11 @@ export interface Shares {
   readonly standIns: Readonly<Record<string, Readonly<Record<string, number>>>>;
   /** What one more copy cost for an hour in each zone; absent where nobody has set a price. */
   readonly prices?: Readonly<Record<string, number>>;
+  /**
+   * The creation times of the claims that pin the workload, by name. `copies` then lists only the zones with their volumes, so
+   * peers of 0.2.0, which ignore this field, move no replica elsewhere either.
+   */
+  readonly claims?: Readonly<Record<string, string>>;
 }
 
 export const sharesPrefix = `${zonesPrefix}shares/`;
@@ -58,7 +63,8 @@ export interface Counts {
   readonly wanted?: number;
 }
 
-export const countsPrefix = (zone: string): string => `${zonesPrefix}counts/${zone}/`;
+export const ALL_COUNTS_PREFIX = `${zonesPrefix}counts/`;
+export const countsPrefix = (zone: string): string => `${ALL_COUNTS_PREFIX}${zone}/`;
 export const countsKey = (zone: string, name: SharedName): string =>
   `${countsPrefix(zone)}${place(name)}`;
 

@@ -5,6 +5,7 @@ import { nodeDisk, readValues } from '../../../consensus/index.ts';
 import type { KubernetesObject, ObjectKey } from '../../kinds/kinds.ts';
 import { parseObject } from '../../objects/store/object-codec.ts';
 import { parseStoreKey } from '../../objects/store/object-keys.ts';
+import { charterKey, charterOf, ownZone, ownZoneKey } from '../../objects/zones/charter.ts';
 import {
   inLargeChunks,
   openBackup,
@@ -38,6 +39,23 @@ export async function checkBackup(path: string, passphrase: string): Promise<Bac
     addresses: withoutWildcards(addresses),
   }));
   return { ...manifest, peers };
+}
+
+/** The shared namespaces whose home the zone was at the time of the backup. Errors: those of `checkBackup`. */
+export async function homeNamespacesIn(
+  path: string,
+  passphrase: string,
+): Promise<readonly string[]> {
+  const { state, close } = await openBackup<BackupManifest>(nodeDisk(), path, passphrase);
+  try {
+    const values = await readValues(state, (key) => key === charterKey || key === ownZoneKey);
+    const records = { get: (key: string) => values.find((kv) => kv.key === key) };
+    return Object.entries(charterOf(records)?.namespaces ?? {})
+      .filter(([, { home }]) => home === ownZone(records))
+      .map(([namespace]) => namespace);
+  } finally {
+    await close();
+  }
 }
 
 /** What the file of a volume says of it. */

@@ -9,7 +9,7 @@ import type { Objects } from '../../objects/objects.ts';
 import { charterOf, ownZone } from '../../objects/zones/charter.ts';
 import type { Charter, CharterDesk, ZoneEntry } from '../../objects/zones/charter.ts';
 import { freeRoom } from '../../zone/federation/shares/free-room.ts';
-import { lossOf } from '../../zone/federation/shares/loss.ts';
+import { lossOf, pinnedTo } from '../../zone/federation/shares/loss.ts';
 import { stayingPods } from '../../zone/federation/shares/staying-pods.ts';
 import { apiVersion, refuse, reply } from './extra-replies.ts';
 
@@ -36,6 +36,7 @@ export function evacuations({ store, objects, ties, charter }: EvacuationParts):
       spec: { enabled: entry.isDrained === true },
       status: {
         moves: loss.workloads,
+        pinned: pinnedTo(view, store.view, zone),
         missingMillis: loss.missingMillis,
         // Only the zone itself knows its pods.
         ...(staying && { stays: staying.slice(0, STAYING_LIMIT), staying: staying.length }),

@@ -87,7 +87,7 @@ export function createClusterReader(sources: ClusterSources): ClusterReader {
         nodes,
         census,
         labelsOfNamespace: (name) => objects.get('Namespace', '', name)?.metadata?.labels ?? {},
-        storage: storageView(objects),
+        storage: storageView(objects, records),
         devices: deviceView(objects),
         podsOn: (node) => objects.podsOnNode(node).filter(isPodHolding),
         budgetsOf: ({ metadata }) =>

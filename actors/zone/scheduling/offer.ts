@@ -25,8 +25,14 @@ export function offerFor(view: ClusterView, { pod, handler, count, running }: Of
     return pendingPod({ ...pod, metadata: { ...pod.metadata, name, uid: name } }, handler);
   });
   const prices = pricesOf(view.nodes);
+  // The home zone chooses the zone for new claims from these offers.
+  const storage = { ...view.storage, zoneRefusal: () => undefined };
   // Nobody ends for pods of another zone that may come.
-  const decisions = schedule({ ...view, allowsPreemption: false }, wanted, createSeededRandom(0));
+  const decisions = schedule(
+    { ...view, storage, allowsPreemption: false },
+    wanted,
+    createSeededRandom(0),
+  );
   return {
     fits: tranchesOf(
       decisions.flatMap((decision) =>

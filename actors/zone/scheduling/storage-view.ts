@@ -1,11 +1,15 @@
 // The scheduler's view of claims and volumes, read only when a pod has claims.
 
+import type { StoreView } from '../../../consensus/index.ts';
 import { localCapacityBytes, promisedStorage } from '../../objects/local-storage.ts';
 import type { ObjectView } from '../../objects/objects.ts';
+import { zoneRefusal } from '../../objects/zones/claim-zones.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 
 export interface StorageView {
   readonly claim: (namespace: string, name: string) => Stored<'PersistentVolumeClaim'> | undefined;
+  /** Why no pod of this zone may use the claim; undefined when they may. */
+  readonly zoneRefusal: (claim: Stored<'PersistentVolumeClaim'>) => string | undefined;
   readonly volume: (name: string) => Stored<'PersistentVolume'> | undefined;
   readonly volumes: () => readonly Stored<'PersistentVolume'>[];
   readonly storageClass: (name: string) => Stored<'StorageClass'> | undefined;
@@ -25,10 +29,19 @@ export interface StorageView {
 }
 
 /** Reflects a single moment, so make a new one for each view of the zone. */
-export function storageView(objects: Pick<ObjectView, 'get' | 'list' | 'podsOnNode'>): StorageView {
+export function storageView(
+  objects: Pick<ObjectView, 'get' | 'list' | 'podsOnNode'>,
+  records?: Pick<StoreView, 'get' | 'range'>,
+): StorageView {
+  const refusals = new Map<string | undefined, string | undefined>();
   let promised: ReadonlyMap<string, number> | undefined;
   return {
     claim: (namespace, name) => objects.get('PersistentVolumeClaim', namespace, name),
+    zoneRefusal: (claim) => {
+      const uid = claim.metadata?.uid;
+      if (!refusals.has(uid)) refusals.set(uid, records && zoneRefusal(objects, records, claim));
+      return refusals.get(uid);
+    },
     volume: (name) => objects.get('PersistentVolume', '', name),
     volumes: () => objects.list('PersistentVolume'),
     storageClass: (name) => objects.get('StorageClass', '', name),

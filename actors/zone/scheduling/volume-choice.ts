@@ -149,6 +149,8 @@ export function createVolumeChoices(
     if (claim.metadata?.deletionTimestamp !== undefined) {
       return `persistentvolumeclaim "${claimName}" is being deleted`;
     }
+    const inOtherZone = storage.zoneRefusal(claim);
+    if (inOtherZone !== undefined) return inOtherZone;
     if (claim.spec?.accessModes?.includes('ReadWriteOncePod') === true && isInUse(claim)) {
       return 'node has pod using PersistentVolumeClaim with the same name and ReadWriteOncePod access mode';
     }

@@ -4,6 +4,7 @@
 //                                   \-> waits for its first pod, or for a volume to be made
 //   deleted: kept while a pod uses it
 
+import type { StoreView } from '../../../consensus/index.ts';
 import type { Moment, Note, Plan } from '../duties/controller.ts';
 import { NO_PLAN } from '../duties/controller.ts';
 import {
@@ -28,6 +29,8 @@ import {
   SELECTED_NODE,
   storageClassOf,
 } from '../../objects/volume-claims.ts';
+import { timestamp } from '../../kinds/meta/meta.ts';
+import { zoneRefusal } from '../../objects/zones/claim-zones.ts';
 import { expansion } from './expansion.ts';
 import { roomiestNode } from './local-room.ts';
 import { defaultClass, waitsForConsumer, wantsDefaultClass } from './storage-classes.ts';
@@ -39,12 +42,21 @@ type Claim = Stored<'PersistentVolumeClaim'>;
  * again after this time.
  */
 const LOOK_AGAIN_MS = 60_000;
+const OTHER_ZONE = 'skein.dev/OtherZone';
 
-export function reconcileClaim(view: ObjectView, claim: Claim, moment: Moment): Plan {
+export function reconcileClaim(
+  view: ObjectView,
+  records: StoreView,
+  claim: Claim,
+  moment: Moment,
+): Plan {
   if (isEnding(claim)) return endClaim(view, claim);
   if (!finalizersOf(claim).includes(CLAIM_PROTECTION)) {
     return { writes: [withFinalizer('PersistentVolumeClaim', claim, CLAIM_PROTECTION)] };
   }
+  const refusal = claim.status?.phase === 'Bound' ? undefined : zoneRefusal(view, records, claim);
+  const marked = withZoneCondition(claim, refusal, moment);
+  if (marked !== undefined) return update(marked);
   if (claim.status?.phase === 'Bound') return keepBound(view, claim, moment);
   if (claim.status?.phase === 'Lost') return NO_PLAN;
   const usual = wantsDefaultClass(claim) ? defaultClass(view) : undefined;
@@ -52,7 +64,27 @@ export function reconcileClaim(view: ObjectView, claim: Claim, moment: Moment): 
     const spec = { ...claim.spec, storageClassName: usual.metadata?.name ?? '' };
     return update({ ...claim, spec });
   }
-  return bindClaim(view, claim, moment);
+  return refusal === undefined ? bindClaim(view, claim, moment) : NO_PLAN;
+}
+
+/** Tells users why the claim stays pending here. Its removal also wakes the scheduler. Undefined without a change. */
+function withZoneCondition(
+  claim: Claim,
+  message: string | undefined,
+  { nowMs }: Moment,
+): Claim | undefined {
+  const { conditions: known = [], ...status } = claim.status ?? {};
+  if (known.find(({ type }) => type === OTHER_ZONE)?.message === message) return undefined;
+  const conditions = known.filter(({ type }) => type !== OTHER_ZONE);
+  if (message !== undefined) {
+    conditions.push({
+      type: OTHER_ZONE,
+      status: 'True',
+      message,
+      lastTransitionTime: timestamp(nowMs),
+    });
+  }
+  return { ...claim, status: { ...status, ...(conditions.length > 0 && { conditions }) } };
 }
 
 /** The data is deleted after the last pod that may write it. A pod without a node can no longer start. */

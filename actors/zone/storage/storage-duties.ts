@@ -21,7 +21,7 @@ export const storageDuties = (
   [
     founder(storageClassFounding, store.view),
     founder(replicatedClassFounding, store.view),
-    volumeBinder,
+    volumeBinder(store),
     ephemeralClaims,
     copiesController(store),
     attachmentController,

@@ -1,11 +1,14 @@
 // The controller that binds claims to volumes and protects both from deletion while they are in use.
 
+import type { Store } from '../../../consensus/index.ts';
 import type { Controller } from '../duties/controller.ts';
 import { NO_PLAN } from '../duties/controller.ts';
 import { isEnding } from '../../objects/finalizers.ts';
 import type { KubernetesObject, Stored } from '../../kinds/kinds.ts';
 import type { ObjectChange, ObjectView } from '../../objects/objects.ts';
 import { claimNamesOf, nodeOfLocalVolume } from '../../objects/volume-claims.ts';
+import { templateClaims } from '../../objects/zones/claim-zones.ts';
+import { watchClaimRecords } from '../../objects/zones/volume-reports.ts';
 import { reconcileClaim } from './claim-reconciliation.ts';
 import { reconcileVolume } from './volume-reconciliation.ts';
 
@@ -18,9 +21,9 @@ const own = (kind: WorkKind, { metadata }: KubernetesObject): string =>
   keyOf(kind, metadata?.namespace, metadata?.name);
 
 /** Claims that a new volume, class or default may help. */
-const waiting = (view: ObjectView): readonly string[] =>
+const waiting = (view: ObjectView, namespace?: string): readonly string[] =>
   view
-    .list('PersistentVolumeClaim')
+    .list('PersistentVolumeClaim', namespace)
     .filter(({ status }) => status?.phase !== 'Bound')
     .map((claim) => own('PersistentVolumeClaim', claim));
 
@@ -47,6 +50,11 @@ function keysOf(
     }
     case 'StorageClass':
       return waiting(view);
+    case 'Deployment':
+      // They decide which zone provides the volume.
+      return [object, previous]
+        .flatMap((one) => (one === undefined ? [] : templateClaims(one)))
+        .map((name) => keyOf('PersistentVolumeClaim', key.namespace, name));
     case 'Pod':
       return object === undefined ? endingClaims(previous as Stored<'Pod'>, view) : [];
     default:
@@ -67,11 +75,13 @@ const endingClaims = (pod: Stored<'Pod'>, view: ObjectView): readonly string[] =
     return claim !== undefined && isEnding(claim) ? [own('PersistentVolumeClaim', claim)] : [];
   });
 
-export const volumeBinder: Controller = {
+export const volumeBinder = (store: Pick<Store, 'view' | 'watch'>): Controller => ({
   name: 'persistent-volume',
   writes: { PersistentVolumeClaim: ['update', 'delete'], PersistentVolume: ['update', 'delete'] },
-  kinds: ['PersistentVolumeClaim', 'PersistentVolume', 'StorageClass', 'Pod', 'Node'],
+  kinds: ['PersistentVolumeClaim', 'PersistentVolume', 'StorageClass', 'Pod', 'Node', 'Deployment'],
   keysOf,
+  watchRecords: (view, concerned) =>
+    watchClaimRecords(store, (namespace) => concerned(waiting(view, namespace))),
   allKeys: (view) => [
     ...view.list('PersistentVolumeClaim').map((claim) => own('PersistentVolumeClaim', claim)),
     ...view.list('PersistentVolume').map((volume) => own('PersistentVolume', volume)),
@@ -83,6 +93,6 @@ export const volumeBinder: Controller = {
       return volume === undefined ? NO_PLAN : reconcileVolume(view, volume, moment);
     }
     const claim = view.get(kind, namespace, name);
-    return claim === undefined ? NO_PLAN : reconcileClaim(view, claim, moment);
+    return claim === undefined ? NO_PLAN : reconcileClaim(view, store.view, claim, moment);
   },
-};
+});

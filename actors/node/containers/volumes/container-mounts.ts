@@ -32,6 +32,9 @@ export interface MountSources {
   readonly place: PodPlace;
 }
 
+/** Changes no owner. */
+const CHECK_ONLY: ClaimAccess = { trustsRoot: true, isShared: true };
+
 /** Images are not among them, for the driver mounts these. Errors: not-found, invalid, unsupported, and those of the disk. */
 export async function containerMounts(
   pod: Stored<'Pod'>,
@@ -55,9 +58,11 @@ export async function containerMounts(
     if (volume.isDevice === true) {
       return wrongMode(wanted.name, 'is a block device: use volumeDevices');
     }
-    if (volume.claim !== undefined && sources.user !== undefined) {
-      const owner = ownerOf(pod, wanted.name, sources.user);
-      const access = claimAccess(pod, owner, volume.isShared?.() === true);
+    // Checked before each start, because an engine creates a missing directory, and the container would find no data.
+    if (volume.claim !== undefined) {
+      const owner = sources.user && ownerOf(pod, wanted.name, sources.user);
+      const isShared = volume.isShared?.() === true;
+      const access = sources.user === undefined ? CHECK_ONLY : claimAccess(pod, owner, isShared);
       const opened = await sources.disk.openClaim(pod.metadata?.uid ?? '', volume.claim, access);
       if (!opened.ok) return opened;
     }

@@ -1,4 +1,4 @@
-// Finds zones that have no room for the copies of another one, should that be lost.
+// Finds zones that have no room for the copies of another one, should that be lost, and pending rollbacks.
 
 import type { Check } from '../finding.ts';
 
@@ -9,4 +9,14 @@ export const lossCheck: Check = ({ losses = [] }) =>
     peers: [],
     sentence: `if zone ${zone} is lost, ${other} has too little room for its copies: ${Number((missingMillis / 1_000).toPrecision(2))} CPUs are missing`,
     remedy: `add machines in ${other}, or run fewer copies; skein evacuate ${zone} --plan shows which ones`,
+  }));
+
+export const rollbackCheck: Check = ({ rollbacks = [] }) =>
+  rollbacks.map(({ namespace, home, zone }) => ({
+    check: 'zones',
+    severity: 'fault',
+    peers: [],
+    about: `${zone}/${namespace}`,
+    sentence: `zone ${zone} takes no changes of the namespace ${namespace}: its home zone ${home} was restored or recovered with other contents`,
+    remedy: `skein evacuate ${home} keeps the state of ${zone}; skein zones accept ${namespace} in ${zone} rolls that zone back`,
   }));

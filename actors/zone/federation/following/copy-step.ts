@@ -60,11 +60,22 @@ export function stepOf(here: Here, change: Change): Step | string {
   }
   const known = origin === undefined ? uid : (origin.uid ?? present.metadata?.uid);
   // The home has another object of that name now, so what belonged to the old one must go with it.
-  if (known !== uid) return { ...removal(here, kind, present, change.key), isFirst: true };
+  if (known !== uid && !isAdoptedByNewHome(here, origin, present, told))
+    return { ...removal(here, kind, present, change.key), isFirst: true };
   // The other zone became the home, and what runs once here stays here.
   const isActedOnHere = origin?.isActedOnHere ?? (isSame && RUNS_ONCE.has(kind));
   return updateStep(here, key, told, present, change, isActedOnHere);
 }
+
+/** A zone that has adopted an object keeps its own uid, which others first see when that zone becomes the home. */
+const isAdoptedByNewHome = (
+  { teller }: Here,
+  origin: Origin | undefined,
+  present: KubernetesObject,
+  told: KubernetesObject,
+): boolean =>
+  (origin?.home !== teller || origin.revision === 0) &&
+  present.metadata?.creationTimestamp === told.metadata?.creationTimestamp;
 
 /** Counts and shares are kept as they were told. */
 function recordStep(records: StoreView, { key, value }: Change): Step {

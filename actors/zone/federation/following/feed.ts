@@ -27,7 +27,7 @@ export const followHeader = z.discriminatedUnion('type', [
   }),
   /** Answered once the asked zone has followed the asking one as far as that. */
   z.object({ type: z.literal('have'), revision: z.number() }),
-  /** Whether the asked zone has ended its copy of that namespace. */
+  /** Whether the asked zone has ended its copy of that namespace, and which epoch of the asking zone it mirrors. */
   z.object({ type: z.literal('lacks'), namespace: z.string() }),
 ]);
 export type FollowHeader = z.infer<typeof followHeader>;
@@ -50,6 +50,8 @@ export const told = z.discriminatedUnion('type', [
     isAdopting: z.boolean(),
     /** If the follower was the home before: up to which revision of its log the new home knew what it wrote. */
     known: z.number(),
+    /** The epoch of the follower's log that the new home had mirrored. */
+    knownEpoch: z.number().optional(),
     /** Each with its revision, and the uid of an object. */
     keys: z.array(z.tuple([z.string(), z.number(), z.string()])),
     /** Whether the list ends here. */

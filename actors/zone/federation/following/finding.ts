@@ -16,6 +16,8 @@ export interface Finding {
   readonly conflicts?: Named | undefined;
   /** The home's list lacks these. They stay until somebody accepts that. */
   readonly lacking?: Named | undefined;
+  /** The home zone was restored or recovered, and `lacking` names what it would roll back. Nothing is mirrored. */
+  readonly isRollback?: true | undefined;
   /** Why some could not be written. */
   readonly refused?: Named | undefined;
   /** Kinds that the zone's program does not know. */
@@ -28,6 +30,9 @@ export const named = (names: readonly string[]): Named | undefined =>
   names.length === 0
     ? undefined
     : { names: [...names].sort().slice(0, NAMES_LIMIT), count: names.length };
+
+export const listed = ({ names, count }: Named): string =>
+  names.join(', ') + (count > names.length ? ` and ${count - names.length} more` : '');
 
 /** The objects with these keys in the store, without their namespace. */
 const namesOf = (keys: readonly string[]): readonly string[] =>
@@ -60,6 +65,7 @@ export interface Found {
   /** Keys in the store. */
   readonly conflicts?: readonly string[];
   readonly lacking?: readonly string[];
+  readonly isRollback?: true;
   readonly unknown?: readonly string[];
   readonly refused?: ReadonlyMap<string, string>;
 }
@@ -69,6 +75,7 @@ export function findingChange(zone: string, namespace: string, found: Found): Ch
   const finding: Finding = {
     conflicts: named(namesOf(found.conflicts ?? [])),
     lacking: named(namesOf(found.lacking ?? [])),
+    isRollback: found.isRollback,
     refused: named([...(found.refused ?? new Map<string, string>()).values()]),
     unknown: named(found.unknown ?? []),
   };

@@ -10,7 +10,7 @@ import type { Clock, Logger } from '../../../../runtime/index.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { followHeader } from './feed.ts';
 import { followedPrefix } from '../../../objects/zones/home.ts';
-import { placeOf } from './followed-place.ts';
+import { coveredOf, placeOf } from './followed-place.ts';
 import { tellZone } from './telling.ts';
 
 /** Whoever asks whether this zone has something waits no longer. */
@@ -59,7 +59,8 @@ export function serveFollowers(parts: FollowServiceParts): () => void {
     if (read.data.type === 'lacks') {
       const { metadata } = parts.view.get('Namespace', '', read.data.namespace) ?? {};
       const isEnded = metadata === undefined || metadata.deletionTimestamp !== undefined;
-      answerZone(stream, { has: isEnded });
+      const [, epoch] = coveredOf(parts.store.view, zone)[read.data.namespace] ?? [];
+      answerZone(stream, { has: isEnded, ...(epoch !== undefined && { epoch }) });
       return;
     }
     const talk = talkOver(stream);

@@ -6,8 +6,11 @@ import type { Store } from '../../../../consensus/index.ts';
 import { talkOver } from '../../../../mesh/index.ts';
 import type { Ties } from '../../../../mesh/index.ts';
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
-import type { Objects } from '../../../objects/objects.ts';
+import type { ObjectChange, Objects } from '../../../objects/objects.ts';
+import { storeKey } from '../../../objects/store/object-keys.ts';
+import { RUNS_ONCE } from '../../../objects/zones/authored.ts';
 import { charterKey } from '../../../objects/zones/charter.ts';
+import { originKey } from '../../../objects/zones/origins.ts';
 import type { DutyDefinition, Fence } from '../../duties/duty.ts';
 import { WORK_SUPERVISION, workName } from '../../duties/duty.ts';
 import { whileTied } from '../while-tied.ts';
@@ -36,6 +39,7 @@ interface FollowingArguments extends FollowingParts {
 
 type FollowingMessage =
   | { readonly type: 'look' }
+  | { readonly type: 'deleted' }
   | { readonly type: 'left'; readonly outcome: Result<unknown> }
   | { readonly type: 'ended'; readonly zone: string; readonly outcome: Result<unknown> };
 
@@ -52,6 +56,8 @@ interface FollowingState extends FollowingArguments {
   /** The charter by which the streams were opened. */
   charter: number;
   isLeaving: boolean;
+  /** Whether there was another reason to clean up meanwhile. */
+  isLeaveDue: boolean;
   readonly unsubscribe: () => void;
 }
 
@@ -107,8 +113,14 @@ function look(state: FollowingState, ctx: Doing): void {
   }
 }
 
-/** Ends the copies of namespaces that this zone has no more. */
+/** Whether records remain of a deleted object: mirroring removes them only for what it deletes itself. */
+const leavesRecords = ({ store }: FollowingParts, { key, object }: ObjectChange): boolean =>
+  object === undefined &&
+  (key.kind === 'Namespace' || store.view.get(originKey(storeKey(key))) !== undefined);
+
+/** Ends the copies of namespaces that this zone has no more, and deletes stale records. */
 function leave(state: FollowingState, ctx: Doing): void {
+  state.isLeaveDue = state.isLeaving;
   if (state.isLeaving) return;
   state.isLeaving = true;
   ctx.run(
@@ -130,7 +142,10 @@ const followingActor: Actor<FollowingMessage, FollowingState, FollowingArguments
   start: (args, ctx) => {
     const { store, ties } = args;
     const tell = (): void => ctx.self.tell(LOOK);
-    const stops = [whileTied(store).watch(tell), ties.onZones(tell)];
+    const stopDeletions = args.objects.view.watch(['Namespace', ...RUNS_ONCE], (change) => {
+      if (leavesRecords(args, change)) ctx.self.tell({ type: 'deleted' });
+    });
+    const stops = [whileTied(store).watch(tell), ties.onZones(tell), stopDeletions];
     tell();
     return {
       ...args,
@@ -138,6 +153,7 @@ const followingActor: Actor<FollowingMessage, FollowingState, FollowingArguments
       failures: new Map(),
       charter: -1,
       isLeaving: false,
+      isLeaveDue: false,
       unsubscribe: () => stops.forEach((stop) => stop()),
     };
   },
@@ -150,8 +166,9 @@ const followingActor: Actor<FollowingMessage, FollowingState, FollowingArguments
       if (!message.outcome.ok) {
         state.charter = -1;
         again(state, '', message.outcome, ctx);
-      }
-    } else look(state, ctx);
+      } else if (state.isLeaveDue) leave(state, ctx);
+    } else if (message.type === 'deleted') leave(state, ctx);
+    else look(state, ctx);
     return state;
   },
   stopped: ({ followed, unsubscribe }) => {

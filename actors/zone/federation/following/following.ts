@@ -2,6 +2,7 @@
 //
 //   list --> this zone has its own objects there: hold the namespace, and ask for the list again later
 //        --> want what is new or other --> changes --> all here: delete what the list lacks; now it is covered
+//        --> the home was restored: compare all contents first, and hold the namespace if they differ
 //   changes --> written at once, with the place in the feed
 
 import type { Talk } from '../../../../mesh/index.ts';
@@ -10,6 +11,7 @@ import { prefixEnd } from '../../../../consensus/index.ts';
 import { PLACEMENT_NAME } from '../../../kinds/skein/placement.ts';
 import { storeKey } from '../../../objects/store/object-keys.ts';
 import { ownZone, sharingOf } from '../../../objects/zones/charter.ts';
+import { ALL_COUNTS_PREFIX } from '../../../objects/zones/zone-records.ts';
 import { compare } from './comparison.ts';
 import type { Comparison } from './comparison.ts';
 import type { Asked, Change, Covered, Place, Told } from './feed.ts';
@@ -17,11 +19,12 @@ import { told } from './feed.ts';
 import { acceptedKey, acceptedPrefix, findingChange } from './finding.ts';
 import type { Found } from './finding.ts';
 import { coveredOf, coveredPut, placeOf, placePut } from './followed-place.ts';
-import { formerOriginals } from './former-home.ts';
+import { formerOriginals, lastKnown } from './former-home.ts';
 import { lateEdits } from './late-edits.ts';
 import { writeLateEdits } from './late-writes.ts';
 import type { WriteLate } from './late-writes.ts';
-import { namespaceTold, rangeOf } from './told-keys.ts';
+import { altersObject } from './rollback.ts';
+import { isSharedWith, namespaceTold, rangeOf } from './told-keys.ts';
 import type { WriterParts } from './writer.ts';
 import { createWriter } from './writer.ts';
 
@@ -41,6 +44,8 @@ interface Arriving extends Pick<Comparison, 'lacking' | 'isBraked' | 'unknown'> 
   readonly epoch: number;
   readonly missing: Set<string>;
   readonly refused: Map<string, string>;
+  /** If they may be older than the mirrors: the changes so far, which are not written until all are compared. */
+  readonly withheld: Map<string, Change> | undefined;
 }
 
 type List = Extract<Told, { type: 'list' }>;
@@ -57,6 +62,8 @@ export async function followZone(parts: FollowerParts, zone: string, talk: Talk)
   const lists = new Map<string, Map<string, { revision: number; uid: string }>>();
   const arriving = new Map<string, Arriving>();
   const held = new Set<string>();
+  /** The namespaces that the home would roll back. */
+  const frozen = new Set<string>();
   const adopting = new Set<string>();
   const timers = new Map<string, Timer>();
 
@@ -90,9 +97,28 @@ export async function followZone(parts: FollowerParts, zone: string, talk: Talk)
     log.warn('a namespace is not followed whole', { namespace, zone, why: change.value });
   };
 
+  /** Writes the withheld changes, unless they would roll something back. Resolves with whether it did. */
+  const review = async (namespace: string, list: Arriving): Promise<boolean> => {
+    const changes = [...(list.withheld?.values() ?? [])];
+    const altered = [...changes, ...list.lacking.map((key) => ({ key, revision: 0 }))]
+      .filter((change) => altersObject(objects.view, records, change))
+      .map(({ key }) => key);
+    if (altered.length > 0) {
+      await report(namespace, { lacking: altered, isRollback: true });
+      askAgain(namespace);
+      return false;
+    }
+    frozen.delete(namespace);
+    const isAdopting = (): boolean => adopting.has(namespace);
+    const refused = await write.changes({ teller: zone, changes, last: [], isAdopting });
+    refused.forEach((why, key) => list.refused.set(key, why));
+    return true;
+  };
+
   /** Everything that was wanted has come. */
   const finish = async (namespace: string, list: Arriving): Promise<void> => {
     arriving.delete(namespace);
+    if (list.withheld !== undefined && !(await review(namespace, list))) return;
     const { lacking, isBraked, refused, unknown, term, epoch } = list;
     const isAccepted = records.get(acceptedKey(namespace)) !== undefined;
     const left = isBraked && !isAccepted ? lacking : [];
@@ -103,7 +129,11 @@ export async function followZone(parts: FollowerParts, zone: string, talk: Talk)
     await writeHere(gone.map((key) => ({ key, revision: 0 })));
     await report(namespace, { refused, unknown, lacking: left });
     if (refused.size === 0 && left.length === 0) await setCovered(namespace, term, epoch);
-    else if (refused.size > 0) askAgain(namespace);
+    else if (refused.size > 0) {
+      // The new epoch is accepted, although something is still missing.
+      if (left.length === 0 && covered.has(namespace)) await setCovered(namespace, 0, epoch);
+      askAgain(namespace);
+    }
     const about = { namespace, home: zone };
     await writeHere(await writeLateEdits(objects.view, records, about, parts.writeLate));
   };
@@ -117,11 +147,11 @@ export async function followZone(parts: FollowerParts, zone: string, talk: Talk)
     lists.delete(namespace);
     const sharing = sharingOf(records, namespace);
     // Whoever of the two knows the older charter learns the newer one, and then there is another list.
-    if (sharing?.term !== term) return;
+    if (sharing?.term !== term || !isSharedWith(records, namespace, zone)) return;
     if (isAdopting) adopting.add(namespace);
     else adopting.delete(namespace);
     if (message.known > 0) {
-      const { known } = message;
+      const known = lastKnown(records, message);
       const takeover = { namespace, home: zone, known, nowMs: clock.wallMs() };
       const late = lateEdits(objects.view, records, takeover);
       if (late.length > 0) {
@@ -137,13 +167,18 @@ export async function followZone(parts: FollowerParts, zone: string, talk: Talk)
       await writeHere([...late, ...copies]);
     }
     const known = covered.get(namespace);
+    const isSameLog = known === undefined || known[1] === epoch;
+    const mayRollBack =
+      !isSameLog && sharing.home === zone && records.get(acceptedKey(namespace)) === undefined;
+    if (mayRollBack) frozen.add(namespace);
+    else frozen.delete(namespace);
     const compared = compare(objects.view, records, {
       teller: zone,
       namespace,
       isHome: sharing.home === zone,
       keys: list,
       isAdopting,
-      isSameLog: known === undefined || known[1] === epoch,
+      isSameLog,
     });
     const { conflicts, wanted } = compared;
     if (conflicts.length > 0) {
@@ -153,7 +188,9 @@ export async function followZone(parts: FollowerParts, zone: string, talk: Talk)
       return;
     }
     held.delete(namespace);
-    const next = { ...compared, term, epoch, missing: new Set(wanted), refused: new Map() };
+    const withheld = mayRollBack ? new Map<string, Change>() : undefined;
+    const missing = new Set(wanted);
+    const next = { ...compared, term, epoch, missing, refused: new Map(), withheld };
     arriving.set(namespace, next);
     if (wanted.length === 0) await finish(namespace, next);
     for (let at = 0; at < wanted.length; at += KEYS_LIMIT) {
@@ -166,7 +203,15 @@ export async function followZone(parts: FollowerParts, zone: string, talk: Talk)
       change,
       namespace: namespaceTold(records, zone, change.key) ?? '',
     }));
-    const taken = about.filter(({ namespace }) => namespace !== '' && !held.has(namespace));
+    // Counts say what runs in the other zone, so Services need them meanwhile.
+    const isWithheld = ({ change, namespace }: (typeof about)[number]): boolean =>
+      frozen.has(namespace) && !change.key.startsWith(ALL_COUNTS_PREFIX);
+    for (const { change, namespace } of about.filter(isWithheld)) {
+      arriving.get(namespace)?.withheld?.set(change.key, change);
+    }
+    const taken = about.filter(
+      (one) => one.namespace !== '' && !held.has(one.namespace) && !isWithheld(one),
+    );
     const next = reached === undefined ? place : { epoch, revision: reached };
     const refused = await write.changes({
       teller: zone,

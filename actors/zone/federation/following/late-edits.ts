@@ -6,7 +6,7 @@ import { sameValue } from '../../../kinds/rules/field-rules.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { isAuthored } from '../../../objects/zones/authored.ts';
 import { zonesPrefix } from '../../../objects/zones/charter.ts';
-import { originKey } from '../../../objects/zones/origins.ts';
+import { readOrigin } from '../../../objects/zones/origins.ts';
 import type { Change } from './feed.ts';
 import { prefixesByKind } from './former-home.ts';
 import { rangeOf } from './told-keys.ts';
@@ -77,7 +77,7 @@ export function lateEdits(
 ): readonly Change[] {
   return prefixesByKind(namespace).flatMap(([kind, prefix]) => {
     const isOurs = (kv: KeyValue): boolean =>
-      records.get(originKey(kv.key)) === undefined && isAuthored(kind, view.parsed(kv));
+      readOrigin(records, kv.key) === undefined && isAuthored(kind, view.parsed(kv));
     const then = rangeAt(records, prefix, known);
     const now = new Map(rangeOf(records, prefix).map((kv) => [kv.key, kv]));
     const changed = [...now.values()].filter((kv) => kv.modRevision > known && isOurs(kv));

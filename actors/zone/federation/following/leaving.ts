@@ -7,14 +7,16 @@ import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.d.ts';
 import { prefixEnd } from '../../../../consensus/index.ts';
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { KubernetesObject } from '../../../kinds/kinds.ts';
+import { isEnding } from '../../../objects/finalizers.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import { parseStoreKey } from '../../../objects/store/object-keys.ts';
+import { parseStoreKey, storeKey as keyInStore } from '../../../objects/store/object-keys.ts';
 import { namespaceOf, RUNS_ONCE } from '../../../objects/zones/authored.ts';
 import { charterOf, ownZone, sharingOf } from '../../../objects/zones/charter.ts';
 import { originsPrefix, readOrigin, runsElsewhere } from '../../../objects/zones/origins.ts';
 import type { Change } from './feed.ts';
 import { takenChange } from './former-home.ts';
 import { forgottenEdits } from './late-edits.ts';
+import { staleRecords } from './stale-records.ts';
 import type { WriterParts } from './writer.ts';
 import { createWriter } from './writer.ts';
 
@@ -23,6 +25,8 @@ export interface Leaving {
   readonly ending: readonly string[];
   /** Copies that stay as this zone's own. */
   readonly kept: readonly string[];
+  /** Keys whose origin records outlived their objects. */
+  readonly orphaned: readonly string[];
   /** The namespaces that this zone writes now, with the zones that did before. */
   readonly taken: ReadonlyMap<string, string>;
 }
@@ -33,6 +37,7 @@ export function leavingOf(view: ObjectView, records: StoreView): Leaving {
   const { zones = {} } = charterOf(records) ?? {};
   const ending: string[] = [];
   const kept: string[] = [];
+  const orphaned: string[] = [];
   const taken = new Map<string, string>();
   const { kvs } = records.range(originsPrefix, prefixEnd(originsPrefix));
   for (const { key: at } of kvs) {
@@ -42,25 +47,39 @@ export function leavingOf(view: ObjectView, records: StoreView): Leaving {
     const sharing = sharingOf(records, namespaceOf(key));
     if (sharing !== undefined && !sharing.isHome) continue;
     const origin = readOrigin(records, storeKey);
+    const object: KubernetesObject | undefined = view.get(key.kind, key.namespace, key.name);
+    if (origin === undefined || object === undefined) {
+      orphaned.push(storeKey);
+      continue;
+    }
     const isRunElsewhere = runsElsewhere(records, key);
     // What stays with an earlier home was told by that one.
-    if (sharing?.isHome === true && !isRunElsewhere && origin !== undefined) {
+    if (sharing?.isHome === true && !isRunElsewhere) {
       taken.set(namespaceOf(key), origin.home);
     }
-    const isRunThere = RUNS_ONCE.has(key.kind) && origin?.isActedOnHere !== true;
+    const isRunThere = RUNS_ONCE.has(key.kind) && origin.isActedOnHere !== true;
     // Nobody else starts what another zone may still run.
-    if (sharing?.isHome === true && isRunThere && Object.hasOwn(zones, origin?.home ?? ''))
-      continue;
-    const isOurs = sharing?.isHome === true || self === undefined || !Object.hasOwn(zones, self);
-    const object: KubernetesObject | undefined = view.get(key.kind, key.namespace, key.name);
-    const wasHere = origin?.uid !== undefined;
+    if (sharing?.isHome === true && isRunThere && Object.hasOwn(zones, origin.home)) continue;
+    const isOurs =
+      sharing?.isHome === true ||
+      ownsNamespace(view, records, namespaceOf(key)) ||
+      self === undefined ||
+      !Object.hasOwn(zones, self);
+    const wasHere = origin.uid !== undefined;
     const hasData =
       key.kind === 'Namespace'
         ? view.list('PersistentVolumeClaim', key.name).some(isBound)
         : key.kind === 'PersistentVolumeClaim' && isBound(object as PersistentVolumeClaim);
     (isOurs || wasHere || hasData ? kept : ending).push(storeKey);
   }
-  return { ending, kept, taken };
+  return { ending, kept, orphaned, taken };
+}
+
+/** Whether the namespace is no mirror, as in the zone that was its last home. */
+function ownsNamespace(view: ObjectView, records: StoreView, name: string): boolean {
+  const namespace = view.get('Namespace', '', name);
+  const key = keyInStore({ kind: 'Namespace', namespace: '', name });
+  return namespace !== undefined && !isEnding(namespace) && readOrigin(records, key) === undefined;
 }
 
 const isBound = (claim: PersistentVolumeClaim | undefined): boolean =>
@@ -68,13 +87,14 @@ const isBound = (claim: PersistentVolumeClaim | undefined): boolean =>
 
 export async function leaveNamespaces(parts: WriterParts): Promise<void> {
   const { objects, store } = parts;
-  const { ending, kept, taken } = leavingOf(objects.view, store.view);
+  const { ending, kept, orphaned, taken } = leavingOf(objects.view, store.view);
   const gone = (key: string): Change => ({ key, revision: 0 });
   const changes = [
     // First: once the origins are gone, nobody can tell any more.
     ...[...taken].map(([namespace, zone]) => takenChange(store.view, namespace, zone)),
     ...ending.map(gone),
-    ...kept.map((key) => gone(originsPrefix + key)),
+    ...[...kept, ...orphaned].map((key) => gone(originsPrefix + key)),
+    ...staleRecords(objects.view, store.view),
     ...forgottenEdits(store.view, parts.clock.wallMs()),
   ];
   const teller = ownZone(store.view) ?? '';

@@ -9,32 +9,40 @@ import { sameValue } from '../../../kinds/rules/field-rules.ts';
 import { PLACEMENT_NAME } from '../../../kinds/skein/placement.ts';
 import { watchAlways } from '../../../objects/lasting-watch.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import { charterKey, charterOf, ownZone, sharingOf } from '../../../objects/zones/charter.ts';
+import { charterOf, ownZone, sharingOf } from '../../../objects/zones/charter.ts';
+import { watchClaimRecords } from '../../../objects/zones/volume-reports.ts';
+import { standingsPrefix } from '../../../objects/zones/zone-records.ts';
 import type { Controller, Plan } from '../../duties/controller.ts';
 import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
 import type { Finding, Named } from './finding.ts';
-import { findingOf, findingsPrefix, needsKey, needsPrefix } from './finding.ts';
+import { findingOf, findingsPrefix, listed, needsKey, needsPrefix } from './finding.ts';
+import { volumeCondition } from './volume-status.ts';
 
-type Records = Pick<StoreView, 'get'>;
+type Records = Pick<StoreView, 'get' | 'range'>;
+
+const VOLUMES = 'Volumes';
 
 interface Verdict {
   readonly reason: string;
   readonly message: string;
 }
 
-const listed = ({ names, count }: Named): string =>
-  names.join(', ') + (count > names.length ? ` and ${count - names.length} more` : '');
-
 /** What a zone found in the way, with the remedy. */
 function troubleOf(
   zone: string,
   home: string,
   namespace: string,
-  { conflicts, lacking, refused, unknown }: Finding,
+  { conflicts, lacking, isRollback, refused, unknown }: Finding,
 ): Verdict {
   if (conflicts !== undefined) {
     const remedy = `\`skein spread ${namespace} --adopt\` replaces them by those of ${home}`;
     return { reason: 'Conflict', message: `${zone} has its own ${listed(conflicts)}: ${remedy}` };
+  }
+  if (lacking !== undefined && isRollback === true) {
+    const sentence = `${home} was restored or recovered, and differs from ${zone} in ${listed(lacking)}`;
+    const keep = `\`skein evacuate ${home}\` keeps the state of ${zone}`;
+    const accept = `\`skein zones accept ${namespace}\` in ${zone} rolls that zone back`;
+    return { reason: 'Rollback', message: `${sentence}: ${keep}; ${accept}` };
   }
   if (lacking !== undefined) {
     const remedy = `if they may go, run \`skein zones accept ${namespace}\` there`;
@@ -71,7 +79,7 @@ function verdictOn(records: Records, { metadata, spec }: Stored<'Placement'>): V
   }
   const { leaving = [] } = sharing;
   if (leaving.length > 0) {
-    const message = `${leaving.join(', ')} leaves once its copies run elsewhere`;
+    const message = `${leaving.join(', ')} leaves once its copies run elsewhere, and it has no StatefulSet, Job, CronJob or data of a claim left`;
     return { reason: 'Leaving', message };
   }
   return others.length === 0
@@ -94,7 +102,16 @@ function reconcile(view: ObjectView, records: Records, key: string, nowMs: numbe
     lastTransitionTime: '',
   };
   const home = sharingOf(records, namespace)?.home ?? ownZone(records) ?? '';
-  const conditions = withCondition(placement.status?.conditions, condition, timestamp(nowMs));
+  const withReady = withCondition(placement.status?.conditions, condition, timestamp(nowMs));
+  const volumes = volumeCondition(view, records, namespace);
+  const conditions =
+    volumes === undefined
+      ? withReady.filter(({ type }) => type !== VOLUMES)
+      : withCondition(
+          withReady,
+          { type: VOLUMES, ...volumes, lastTransitionTime: '' },
+          timestamp(nowMs),
+        );
   const status = { observedGeneration, home, conditions: [...conditions] };
   if (sameValue(status, placement.status)) return NO_PLAN;
   return { writes: [{ type: 'update', kind: 'Placement', object: { ...placement, status } }] };
@@ -106,19 +123,22 @@ export const placementStatusController = (store: Pick<Store, 'view' | 'watch'>):
   return {
     name: 'placement-status',
     writes: { Placement: ['update-status'] },
-    kinds: ['Placement'],
-    keysOf: ({ key }) => [workKey(key.namespace, key.name)],
+    kinds: ['Placement', 'PersistentVolumeClaim'],
+    keysOf: ({ key }) => [workKey(key.namespace, PLACEMENT_NAME)],
     watchRecords: (view, concerned) => {
       const all = (): void => concerned(allKeys(view));
       const watched = [
-        [charterKey, `${charterKey}\0`],
         [findingsPrefix, prefixEnd(findingsPrefix)],
         [needsPrefix, prefixEnd(needsPrefix)],
+        [standingsPrefix, prefixEnd(standingsPrefix)],
       ] as const;
       const stops = watched.map(([from, end]) =>
         watchAlways(store, from, end, { events: all, skipped: all }),
       );
-      return () => stops.forEach((stop) => stop());
+      const stopReports = watchClaimRecords(store, (namespace) =>
+        concerned(namespace === undefined ? allKeys(view) : [workKey(namespace, PLACEMENT_NAME)]),
+      );
+      return () => [...stops, stopReports].forEach((stop) => stop());
     },
     allKeys,
     reconcile: (view, key, { nowMs }) => reconcile(view, store.view, key, nowMs),

@@ -1,7 +1,7 @@
 // The duty that asks for the namespaces with a Placement in the charter, and gives them back without one.
 
 import { z } from 'zod';
-import { prefixEnd } from '../../../../consensus/index.ts';
+import { epochKey, epochOf, prefixEnd } from '../../../../consensus/index.ts';
 import type { Store } from '../../../../consensus/index.ts';
 import { askZone } from '../../../../mesh/index.ts';
 import type { Ties } from '../../../../mesh/index.ts';
@@ -10,12 +10,13 @@ import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import type { Objects } from '../../../objects/objects.ts';
 import { charterKey, charterOf, ownZone, zonesPrefix } from '../../../objects/zones/charter.ts';
 import type { CharterDesk } from '../../../objects/zones/charter.ts';
+import { originsPrefix } from '../../../objects/zones/origins.ts';
 import { watchAlways } from '../../../objects/lasting-watch.ts';
 import type { DutyDefinition, Fence } from '../../duties/duty.ts';
 import { WORK_SUPERVISION, workName } from '../../duties/duty.ts';
 import { whileTied } from '../while-tied.ts';
 import type { FollowHeader } from './feed.ts';
-import { spreadIn, spreadOf } from './spreading.ts';
+import { droppedBy, spreadIn, spreadOf } from './spreading.ts';
 
 const SPREADING_DUTY = 'spreading';
 /** What could not be changed, or waits for another zone, is looked at again after this time. */
@@ -51,10 +52,13 @@ const LOOK: SpreadingMessage = { type: 'look' };
 /** What runs in a zone says when it may leave. */
 const isCount = (key: string): boolean => key.startsWith(`${zonesPrefix}counts/`);
 
-/** Whether that zone has seen that the namespace is gone. */
-async function hasEndedIn(parts: SpreadingParts, zone: string, namespace: string, ctx: Doing) {
+const endsOrigin = (type: string, key: string): boolean =>
+  type === 'delete' && key.startsWith(originsPrefix);
+
+/** Whether that zone has seen that the namespace is gone, and which epoch of this zone it mirrors. */
+async function askMirror(parts: SpreadingParts, zone: string, namespace: string, ctx: Doing) {
   const ask: FollowHeader = { type: 'lacks', namespace };
-  const answer = z.object({ has: z.boolean() });
+  const answer = z.object({ has: z.boolean(), epoch: z.number().optional() });
   const said = await askZone(parts.ties, ctx.clock, {
     zone,
     service: 'follow',
@@ -62,7 +66,21 @@ async function hasEndedIn(parts: SpreadingParts, zone: string, namespace: string
     answer,
     withinMs: ANSWER_MS,
   });
-  return said.ok && said.value.has;
+  return said.ok ? said.value : undefined;
+}
+
+/** After a restore the Placement may be outdated, so no zone loses the namespace before it follows the new epoch. */
+async function mayDrop(
+  parts: SpreadingParts,
+  zones: readonly string[],
+  namespace: string,
+  ctx: Doing,
+): Promise<boolean> {
+  const { view } = parts.store;
+  if (view.get(epochKey) === undefined) return true;
+  const mirrors = await Promise.all(zones.map((zone) => askMirror(parts, zone, namespace, ctx)));
+  const epoch = epochOf(view);
+  return mirrors.every((mirror) => mirror !== undefined && (mirror.epoch ?? epoch) === epoch);
 }
 
 /** One step for one namespace. Resolves with true when there is more to do later. */
@@ -75,8 +93,12 @@ async function spread(
   const step = spreadOf(objects.view, store.view, namespace);
   if (step.type === 'done') return ok(false);
   if (step.type === 'wait') {
-    const ended = step.for.map((zone) => hasEndedIn(parts, zone, namespace, ctx));
-    if (!(await Promise.all(ended)).every(Boolean)) return ok(true);
+    const mirrors = await Promise.all(
+      step.for.map((zone) => askMirror(parts, zone, namespace, ctx)),
+    );
+    if (!mirrors.every((mirror) => mirror?.has === true)) return ok(true);
+  } else if (!(await mayDrop(parts, droppedBy(store.view, namespace, step), namespace, ctx))) {
+    return ok(true);
   }
   const change = step.type === 'wait' ? ({ type: 'end' } as const) : step;
   const changed = await charter.change((base) => {
@@ -123,10 +145,16 @@ const spreadingActor: Actor<SpreadingMessage, SpreadingState, SpreadingArguments
     const { store, objects } = args;
     const tell = (): void => ctx.self.tell(LOOK);
     const stops = [
-      objects.view.watch(['Placement', 'Namespace'], tell),
+      objects.view.watch(['Placement', 'Namespace', 'PersistentVolumeClaim'], tell),
       watchAlways(store, zonesPrefix, prefixEnd(zonesPrefix), {
         events: (events) => {
-          if (events.some(({ kv }) => kv.key === charterKey || isCount(kv.key))) tell();
+          if (
+            events.some(
+              ({ type, kv }) =>
+                kv.key === charterKey || isCount(kv.key) || endsOrigin(type, kv.key),
+            )
+          )
+            tell();
         },
         skipped: tell,
       }),

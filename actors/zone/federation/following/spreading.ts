@@ -1,16 +1,24 @@
 // What the Placement of a namespace asks of the charter. Pure.
 //
 //   Placement --> the namespace is shared by its home with these zones
-//   a zone that is not wanted any more leaves once nothing of the namespace runs there
+//   a zone that is not wanted any more leaves once nothing of the namespace runs there, and it has no data in use
 //   no Placement --> all others leave, and then the namespace is this zone's own again
 
+import type { Job } from 'kubernetes-types/batch/v1.d.ts';
 import { prefixEnd } from '../../../../consensus/index.ts';
 import type { StoreView } from '../../../../consensus/index.ts';
+import { isConditionTrue } from '../../../kinds/meta/conditions.ts';
 import { PLACEMENT_NAME } from '../../../kinds/skein/placement.ts';
 import { isEnding } from '../../../objects/finalizers.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import { charterOf, ownZone } from '../../../objects/zones/charter.ts';
+import { storeKey } from '../../../objects/store/object-keys.ts';
+import { RUNS_ONCE } from '../../../objects/zones/authored.ts';
+import { charterOf, ownZone, sharingOf } from '../../../objects/zones/charter.ts';
 import type { Charter, SharedNamespace } from '../../../objects/zones/charter.ts';
+import { chosenZones } from '../../../objects/zones/claim-zones.ts';
+import { readOrigin, runsElsewhere } from '../../../objects/zones/origins.ts';
+import { reportsPrefix } from '../../../objects/zones/volume-reports.ts';
+import type { VolumeReport } from '../../../objects/zones/volume-reports.ts';
 import { countsPrefix } from '../../../objects/zones/zone-records.ts';
 import type { Counts } from '../../../objects/zones/zone-records.ts';
 
@@ -53,6 +61,40 @@ function runsIn(records: StoreView, zone: string, namespace: string): boolean {
     .kvs.some(({ value }) => (JSON.parse(value) as Counts).replicas > 0);
 }
 
+/** Whether that zone has the volume of a claim that still exists, and for which the user has chosen no other zone. */
+function hasDataIn(view: ObjectView, records: StoreView, zone: string, namespace: string): boolean {
+  const prefix = reportsPrefix(zone, namespace);
+  return records.range(prefix, prefixEnd(prefix)).kvs.some(({ key, value }) => {
+    if (!(JSON.parse(value) as VolumeReport).hasVolume) return false;
+    // The claims of a StatefulSet are only in the zone that runs it.
+    const claim = view.get('PersistentVolumeClaim', namespace, key.slice(prefix.length));
+    const chosen = claim === undefined ? [] : chosenZones(records, claim);
+    return chosen.length === 0 || chosen.includes(zone);
+  });
+}
+
+const isJobFinished = ({ status }: Job): boolean =>
+  ['Complete', 'Failed'].some((type) => isConditionTrue(status?.conditions, type));
+
+/** Whether that zone, as an earlier home, still runs something that no other zone may start. */
+const runsOnceIn = (
+  view: ObjectView,
+  records: StoreView,
+  zone: string,
+  namespace: string,
+): boolean =>
+  [...RUNS_ONCE].some((kind) =>
+    view.list(kind, namespace).some((object) => {
+      const key = { kind, namespace, name: object.metadata?.name ?? '' };
+      const isFinished = kind === 'Job' && isJobFinished(object as Job);
+      return (
+        !isFinished &&
+        runsElsewhere(records, key) &&
+        readOrigin(records, storeKey(key))?.home === zone
+      );
+    }),
+  );
+
 const zonesOf = (charter: Charter, shared: SharedNamespace): readonly string[] =>
   shared.zones ?? Object.keys(charter.zones);
 
@@ -65,7 +107,10 @@ export function spreadOf(view: ObjectView, records: StoreView, namespace: string
   const wanted = wantedOf(view, namespace, charter, self);
   const isAlone = wanted !== 'all' && wanted.every((zone) => zone === self);
   if (shared === undefined) {
-    return isAlone ? DONE : { type: 'share', zones: wanted, leaving: [] };
+    // The mirror of a Placement is about to be deleted here, and must not make this zone the home.
+    const placement = storeKey({ kind: 'Placement', namespace, name: PLACEMENT_NAME });
+    const isMirror = readOrigin(records, placement) !== undefined;
+    return isAlone || isMirror ? DONE : { type: 'share', zones: wanted, leaving: [] };
   }
   if (shared.home !== self) return DONE;
   const others = zonesOf(charter, shared).filter((zone) => zone !== self);
@@ -73,13 +118,32 @@ export function spreadOf(view: ObjectView, records: StoreView, namespace: string
     return others.length === 0 ? { type: 'end' } : { type: 'wait', for: others };
   }
   const leaving = wanted === 'all' ? [] : others.filter((zone) => !wanted.includes(zone));
-  const busy = leaving.filter((zone) => runsIn(records, zone, namespace));
+  const busy = leaving.filter(
+    (zone) =>
+      runsIn(records, zone, namespace) ||
+      runsOnceIn(view, records, zone, namespace) ||
+      hasDataIn(view, records, zone, namespace),
+  );
   const next = wanted === 'all' ? wanted : [...new Set([...wanted, ...busy])].sort();
   if (isAlone && busy.length === 0) return { type: 'end' };
   const known = shared.zones === undefined ? 'all' : [...shared.zones].sort();
   const isSame = String(known) === String(next) && String(shared.leaving ?? []) === String(busy);
   if (!isSame) return { type: 'share', zones: next, leaving: busy };
   return DONE;
+}
+
+/** The zones that have the namespace now, and that this step removes or begins to remove. */
+export function droppedBy(
+  records: StoreView,
+  namespace: string,
+  spread: Spread,
+): readonly string[] {
+  const { among = [], self } = sharingOf(records, namespace) ?? {};
+  const stays = (zone: string): boolean =>
+    spread.type === 'share' &&
+    (spread.zones === 'all' || spread.zones.includes(zone)) &&
+    !spread.leaving.includes(zone);
+  return among.filter((zone) => zone !== self && !stays(zone));
 }
 
 /** The next charter. */

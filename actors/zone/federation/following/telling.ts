@@ -105,8 +105,8 @@ export async function tellZone(
       .map((kv) => [kv.key, kv.modRevision, uidOf(kv, view)] as [string, number, string]);
     covered.set(namespace, term);
     const placement = view.get('Placement', namespace, PLACEMENT_NAME);
-    const known = isHome ? knownOf(records, namespace, zone) : 0;
-    const about = { type: 'list', epoch, namespace, term, known } as const;
+    const known = isHome ? knownOf(records, namespace, zone) : { known: 0 };
+    const about = { type: 'list', epoch, namespace, term, ...known } as const;
     for (let at = 0; at === 0 || at < keys.length; at += KEYS_LIMIT) {
       await say({
         ...about,

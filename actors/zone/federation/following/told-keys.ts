@@ -11,13 +11,17 @@ import { findingKey, needsKey } from './finding.ts';
 
 type Records = Pick<StoreView, 'get'>;
 
+/** Whether both this zone and that one have the namespace. */
+export function isSharedWith(view: Records, namespace: string, zone: string): boolean {
+  const sharing = sharingOf(view, namespace);
+  return sharing !== undefined && (sharing.home === zone || sharing.among.includes(zone));
+}
+
 /** The terms of the namespaces that both zones have. */
 export function sharedWith(view: Records, zone: string): ReadonlyMap<string, number> {
-  const shared = Object.keys(charterOf(view)?.namespaces ?? {}).flatMap((namespace) => {
-    const sharing = sharingOf(view, namespace);
-    const isShared = sharing !== undefined && [...sharing.among, sharing.home].includes(zone);
-    return isShared ? [[namespace, sharing.term] as const] : [];
-  });
+  const shared = Object.entries(charterOf(view)?.namespaces ?? {})
+    .filter(([namespace]) => isSharedWith(view, namespace, zone))
+    .map(([namespace, { term }]) => [namespace, term] as const);
   return new Map(shared);
 }
 
@@ -65,15 +69,14 @@ export function namespaceTold(view: Records, teller: string, key: string): strin
   const own = [countsPrefix(teller), findingKey(teller, ''), needsKey(teller, '')]
     .map((prefix) => partAfter(key, prefix))
     .find((namespace) => namespace !== undefined);
-  return own === undefined ? undefined : sharedBy(view, own);
+  return own !== undefined && isSharedWith(view, own, teller) ? own : undefined;
 }
 
 const partAfter = (key: string, prefix: string): string | undefined =>
   key.startsWith(prefix) ? key.slice(prefix.length).split('/', 1)[0] : undefined;
 
-function sharedBy(view: Records, namespace: string, home?: string): string | undefined {
-  const sharing = sharingOf(view, namespace);
-  return sharing !== undefined && (home ?? sharing.home) === sharing.home ? namespace : undefined;
+function sharedBy(view: Records, namespace: string, home: string): string | undefined {
+  return sharingOf(view, namespace)?.home === home ? namespace : undefined;
 }
 
 /** What others are told of this key now; undefined when it is gone, or each zone's own. */

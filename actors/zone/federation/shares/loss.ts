@@ -86,6 +86,28 @@ export function lossOf(
   };
 }
 
+export interface PinnedWorkload {
+  readonly namespace: string;
+  readonly name: string;
+  readonly claims: readonly string[];
+}
+
+/** The Deployments that no other zone runs in place of this one, because their claims have their data there. */
+export const pinnedTo = (
+  view: ObjectView,
+  records: Records,
+  zone: string,
+): readonly PinnedWorkload[] =>
+  Object.keys(charterOf(records)?.namespaces ?? {}).flatMap((namespace) =>
+    view.list('Deployment', namespace).flatMap(({ metadata }) => {
+      const { name = '' } = metadata ?? {};
+      const { copies, claims } =
+        sharesOf(records, { resource: 'deployments', namespace, name }) ?? {};
+      const isPinned = claims !== undefined && copies?.[zone] !== undefined;
+      return isPinned ? [{ namespace, name, claims: Object.keys(claims) }] : [];
+    }),
+  );
+
 /** Each loss of one zone for which another has too little room now. */
 export function hardLosses(view: ObjectView, records: Records, ties: Pick<Ties, 'zones'>) {
   const zones = Object.keys(charterOf(records)?.zones ?? {});

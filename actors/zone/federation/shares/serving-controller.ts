@@ -1,14 +1,17 @@
-// Counts for other zones how many pods serve each shared Service here.
+// Reports to other zones how many pods serve each shared Service here, and which claims have a volume here.
 
-import type { Store, StoreView } from '../../../../consensus/index.ts';
+import { prefixEnd } from '../../../../consensus/index.ts';
+import type { Operation, Store, StoreView } from '../../../../consensus/index.ts';
 import { watchAlways } from '../../../objects/lasting-watch.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { SERVICE_LABEL, slicesOfService } from '../../../objects/service-slices.ts';
-import { charterKey, sharingOf } from '../../../objects/zones/charter.ts';
-import { keepOwnCounts } from '../../../objects/zones/zone-records.ts';
+import { charterKey, ownZone, sharingOf } from '../../../objects/zones/charter.ts';
+import { creationOf, hasVolume, isEphemeral } from '../../../objects/zones/volume-reports.ts';
+import type { VolumeReport } from '../../../objects/zones/volume-reports.ts';
+import { countsPrefix } from '../../../objects/zones/zone-records.ts';
 import type { Counts } from '../../../objects/zones/zone-records.ts';
 import type { Controller, Plan } from '../../duties/controller.ts';
-import { parseWorkKey, workKey } from '../../duties/controller.ts';
+import { NO_PLAN } from '../../duties/controller.ts';
 
 export const SERVING_DUTY = 'zone-serving';
 
@@ -39,31 +42,67 @@ function countsOf(
   };
 }
 
-function reconcile(view: ObjectView, records: Pick<StoreView, 'get'>, key: string): Plan {
-  const { namespace, name } = parseWorkKey(key);
-  const counts = countsOf(view, records, namespace, name);
-  const success = keepOwnCounts(records, { resource: 'services', namespace, name }, counts);
-  return { writes: [], also: { compare: [], success } };
+/** Undefined for a claim that does not exist, or that concerns no other zone. */
+function reportOf(
+  view: ObjectView,
+  records: Pick<StoreView, 'get'>,
+  namespace: string,
+  name: string,
+): VolumeReport | undefined {
+  const claim = view.get('PersistentVolumeClaim', namespace, name);
+  const isShared = sharingOf(records, namespace) !== undefined;
+  if (claim === undefined || isEphemeral(claim) || !isShared) return undefined;
+  return { created: creationOf(claim), hasVolume: hasVolume(claim) };
 }
 
-/** Also of namespaces that are shared no more. */
-const allKeys = (view: ObjectView): readonly string[] =>
-  view.list('Service').map(({ metadata }) => workKey(metadata?.namespace, metadata?.name));
+/** The key is that of the record below this zone's counts: NAMESPACE/RESOURCE/NAME. */
+function reconcile(view: ObjectView, records: Pick<StoreView, 'get'>, path: string): Plan {
+  const [namespace = '', resource, name = ''] = path.split('/');
+  const self = ownZone(records);
+  // The Deployment controller writes these, but misses a deletion while it is not running.
+  const isDeployment = resource === 'deployments';
+  if (self === undefined || (isDeployment && view.get('Deployment', namespace, name)))
+    return NO_PLAN;
+  const record = isDeployment
+    ? undefined
+    : (resource === 'claims' ? reportOf : countsOf)(view, records, namespace, name);
+  const key = countsPrefix(self) + path;
+  const value = record && JSON.stringify(record);
+  if (value === records.get(key)?.value) return NO_PLAN;
+  const write: Operation =
+    value === undefined ? { type: 'delete', key } : { type: 'put', key, value };
+  return { writes: [], also: { compare: [], success: [write] } };
+}
+
+/** Also of namespaces that are shared no more, and of records whose objects are gone. */
+function allKeys(view: ObjectView, records: StoreView): readonly string[] {
+  const prefix = countsPrefix(ownZone(records) ?? '');
+  return [
+    ...view
+      .list('Service')
+      .map(({ metadata }) => `${metadata?.namespace}/services/${metadata?.name}`),
+    ...view
+      .list('PersistentVolumeClaim')
+      .map(({ metadata }) => `${metadata?.namespace}/claims/${metadata?.name}`),
+    ...records.range(prefix, prefixEnd(prefix)).kvs.map(({ key }) => key.slice(prefix.length)),
+  ];
+}
 
 export const servingController = (store: Pick<Store, 'view' | 'watch'>): Controller => ({
   name: SERVING_DUTY,
   writes: {},
-  kinds: ['Service', 'EndpointSlice'],
+  kinds: ['Service', 'EndpointSlice', 'PersistentVolumeClaim'],
   keysOf: ({ kind, key, object, previous }) => {
     const { namespace } = key;
-    if (kind === 'Service') return [workKey(namespace, key.name)];
-    const service = (object ?? previous)?.metadata?.labels?.[SERVICE_LABEL];
-    return service === undefined ? [] : [workKey(namespace, service)];
+    if (kind === 'PersistentVolumeClaim') return [`${namespace}/claims/${key.name}`];
+    const service =
+      kind === 'Service' ? key.name : (object ?? previous)?.metadata?.labels?.[SERVICE_LABEL];
+    return service === undefined ? [] : [`${namespace}/services/${service}`];
   },
   watchRecords: (view, concerned) => {
-    const all = (): void => concerned(allKeys(view));
+    const all = (): void => concerned(allKeys(view, store.view));
     return watchAlways(store, charterKey, `${charterKey}\0`, { events: all, skipped: all });
   },
-  allKeys,
+  allKeys: (view) => allKeys(view, store.view),
   reconcile: (view, key) => reconcile(view, store.view, key),
 });

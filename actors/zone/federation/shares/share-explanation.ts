@@ -71,5 +71,8 @@ export function explainShares(
   const cost = shares.prices === undefined ? '' : costText(shares);
   const less =
     unpaid > 0 ? ` ${unpaid} more would cost too much: see budgetPerHour of the Placement.` : '';
-  return { summary: `${count} copies in ${running} zones${cost}.${less}`, zones };
+  const claims = Object.keys(shares.claims ?? {}).join(', ');
+  const pinned =
+    claims === '' ? '' : ` They stay with the data of the claim ${claims}, and do not fail over.`;
+  return { summary: `${count} copies in ${running} zones${cost}.${less}${pinned}`, zones };
 }

@@ -4,13 +4,16 @@ import type { Store, StoreView } from '../../../../consensus/index.ts';
 import { prefixEnd } from '../../../../consensus/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { PLACEMENT_NAME } from '../../../kinds/skein/placement.ts';
+import { sameValue } from '../../../kinds/rules/field-rules.ts';
 import { watchAlways } from '../../../objects/lasting-watch.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { absencesOf } from '../../../objects/zones/absences.ts';
 import { charterKey, charterOf, sharingOf, zonesPrefix } from '../../../objects/zones/charter.ts';
 import type { Sharing } from '../../../objects/zones/charter.ts';
+import { templateClaims } from '../../../objects/zones/claim-zones.ts';
 import { ASKED_LIMIT } from '../../../objects/zones/offers.ts';
 import type { OfferQuestion } from '../../../objects/zones/offers.ts';
+import { watchClaimRecords } from '../../../objects/zones/volume-reports.ts';
 import {
   sharedNameOf,
   sharesKey,
@@ -22,6 +25,7 @@ import type { SharedName, Shares } from '../../../objects/zones/zone-records.ts'
 import type { Controller, Moment, Note, Plan } from '../../duties/controller.ts';
 import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
 import type { OfferBook } from './offer-book.ts';
+import { confinedTo, decidePinned, firstZone, pinCompares, pinOf } from './pinning.ts';
 import { decideShares, isUnsettled } from './share-decision.ts';
 import type { ShareWish } from './share-decision.ts';
 
@@ -34,7 +38,7 @@ const STUCK_MS = 30_000;
 /** Zones are asked again so often while copies wait for room or money. */
 const ASK_AGAIN_MS = 60_000;
 
-type Records = Pick<StoreView, 'get' | 'range'>;
+type Records = Pick<StoreView, 'get' | 'range' | 'revision'>;
 
 /** What an hour of all copies in a namespace costs, as it was when they were shared out. */
 function spentIn(records: Records, namespace: string): number {
@@ -117,19 +121,30 @@ function reconcile(
   const { spec, status, metadata } = deployment;
   // What ran before the namespace was shared stays here.
   const here = Math.min(spec?.replicas ?? 1, status?.replicas ?? 0);
-  const before = known ?? { copies: { [sharing.self]: here } };
-  const wish = wishFor(view, records, sharing, deployment);
+  const unpinned = wishFor(view, records, sharing, deployment);
+  const pin = pinOf(view, records, deployment);
+  const wish =
+    pin === undefined || pin.zones.length === 0 ? unpinned : confinedTo(unpinned, pin.zones);
   const isWaiting = (status?.availableReplicas ?? 0) < wish.replicas;
   const requeueAfterMs = isWaiting ? ASK_AGAIN_MS : undefined;
-  const isNew = known === undefined || isUnsettled(known, wish);
+  const isNew =
+    known === undefined || !sameValue(known.claims, pin?.claims) || isUnsettled(known, wish);
   if (!isNew && !isStuck(deployment, nowMs)) return { writes: [], requeueAfterMs };
   const question = questionFor(deployment, wish.market.asked);
   const offers = book.read(question, wish.market.zones);
   if (offers === undefined) return NO_PLAN;
-  const { unpaid, ...division } = decideShares(before, {
-    ...wish,
-    market: { ...wish.market, offers },
-  });
+  const offered = { ...wish, market: { ...wish.market, offers } };
+  const before = known ?? { copies: { [sharing.self]: here } };
+  const { unpaid, ...division } =
+    pin === undefined
+      ? decideShares(before, offered)
+      : decidePinned(
+          before,
+          offered,
+          pin.zones.length > 0
+            ? pin
+            : { ...pin, zones: [firstZone(view, records, deployment, offered)] },
+        );
   const sharesFor = (generation: number): string =>
     JSON.stringify({ generation, ...division } satisfies Shares);
   if (known !== undefined && sharesFor(known.generation) === JSON.stringify(known)) {
@@ -138,7 +153,10 @@ function reconcile(
   const value = sharesFor(metadata?.generation ?? 0);
   return {
     writes: [],
-    also: { compare: [], success: [{ type: 'put', key: sharesKey(shared), value }] },
+    also: {
+      compare: pin === undefined ? [] : pinCompares(records, namespace),
+      success: [{ type: 'put', key: sharesKey(shared), value }],
+    },
     notes: unpaid > 0 ? [unpaidNote(deployment, unpaid)] : [],
     requeueAfterMs: ASK_AGAIN_MS,
   };
@@ -167,15 +185,23 @@ function allKeys(view: ObjectView, records: StoreView): readonly string[] {
 const keysIn = (view: ObjectView, namespace: string): readonly string[] =>
   view.list('Deployment', namespace).map(({ metadata }) => workKey(namespace, metadata?.name));
 
+const keysWithClaims = (view: ObjectView, namespace: string): readonly string[] =>
+  view
+    .list('Deployment', namespace)
+    .filter((deployment) => templateClaims(deployment).length > 0)
+    .map(({ metadata }) => workKey(namespace, metadata?.name));
+
 export const sharesController = (
   store: Pick<Store, 'view' | 'watch'>,
   book: OfferBook,
 ): Controller => ({
   name: SHARES_DUTY,
   writes: {},
-  kinds: ['Deployment', 'Placement'],
-  keysOf: ({ kind, key }, view) =>
-    kind === 'Placement' ? keysIn(view, key.namespace) : [workKey(key.namespace, key.name)],
+  kinds: ['Deployment', 'Placement', 'PersistentVolumeClaim'],
+  keysOf: ({ kind, key }, view) => {
+    if (kind === 'PersistentVolumeClaim') return keysWithClaims(view, key.namespace);
+    return kind === 'Placement' ? keysIn(view, key.namespace) : [workKey(key.namespace, key.name)];
+  },
   watchRecords: (view, concerned) => {
     const all = (): void => concerned(allKeys(view, store.view));
     const stopRecords = watchAlways(store, zonesPrefix, prefixEnd(zonesPrefix), {
@@ -190,7 +216,11 @@ export const sharesController = (
     const stopOffers = book.onAnswers(({ namespace, name }) =>
       concerned([workKey(namespace, name)]),
     );
+    const stopClaims = watchClaimRecords(store, (namespace) => {
+      if (namespace !== undefined) concerned(keysWithClaims(view, namespace));
+    });
     return () => {
+      stopClaims();
       stopRecords();
       stopOffers();
     };

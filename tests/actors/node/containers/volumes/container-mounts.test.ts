@@ -9,6 +9,7 @@ import type {
   VolumeDisk,
 } from '../../../../../actors/node/containers/volumes/volume-disk.ts';
 import { ok } from '../../../../../runtime/index.ts';
+import { createSimulatedVolumeHost } from '../../../../simulation/simulated-volume-disk.ts';
 import { valueOf } from '../driver-compliance.ts';
 
 const OWN = { uid: 400_000, gid: 400_000 };
@@ -43,6 +44,26 @@ describe('containers/volumes/container-mounts', () => {
     assert.deepEqual(await ownerOf({ runAsUser: 101 }, undefined), { ...OWN, uid: 101 });
     const whole = { runAsUser: 101, runAsGroup: 104 };
     assert.deepEqual(await ownerOf(whole, 102, 102), { uid: 102, gid: 104 });
+  });
+
+  it('refuse to start a container, with any driver, once the directory of its claim is missing', async () => {
+    const host = createSimulatedVolumeHost();
+    const disk = host.disk();
+    const path = valueOf(await disk.makeClaim('pvc-1'));
+    const claim = { type: 'claim', path, isReadOnly: false, isOwned: true } as const;
+    const container = { name: 'main', volumeMounts: [{ name: 'data', mountPath: '/data' }] };
+    const mount = (user: PodUser | undefined) => {
+      const volumes = new Map([['data', { ...claim, claim }]]);
+      const sources = { disk, volumes, user } as unknown as MountSources;
+      return containerMounts({ spec: { containers: [container] } }, container, sources);
+    };
+    assert.equal(valueOf(await mount(undefined))[0]?.hostPath, path);
+    await disk.removeClaim('pvc-1');
+    for (const user of [OWN, undefined]) {
+      const mounts = await mount(user);
+      assert.equal(mounts.ok ? 'mounted' : mounts.error.code, 'not-found');
+    }
+    assert.deepEqual(host.claims(), []);
   });
 
   it('do not take them from one container for the next', async () => {
