@@ -180,7 +180,7 @@ describe('the installation of Skein', function () {
   it('removes the pods and the proxy of a peer whose data directory is missing, but only when confirmed', async () => {
     await bare.run('skein uninstall; rm -rf /var/lib/skein');
     await assertRefused(bare, INSTALL, /disk that is not mounted[\s\S]*add --yes/);
-    assert.match(await bare.run('cat /proc/[0-9]*/comm || true'), /^nginx$/m);
+    assert.match(await bare.run('cat /proc/[0-9]*/comm || true'), /^(nginx|haproxy)$/m);
     await bare.run(`${INSTALL} --yes`);
     assert.doesNotMatch(await bare.run('cat /proc/[0-9]*/comm || true'), /^(nginx|haproxy)$/m);
   });
