@@ -70,6 +70,14 @@ export interface ObjectView {
   readonly listLeadingTo: <K extends LeadingKind>(kind: K, place: Place) => readonly Stored<K>[];
   /** The pods that have succeeded or failed, in key order. */
   readonly endedPods: () => readonly Stored<'Pod'>[];
+  /** The Events that were last written longest ago, oldest first, without those that are being deleted. */
+  readonly oldestEvents: (limit: number) => readonly Stored<'Event'>[];
+  /** Like `list`, but parses and returns only objects whose JSON contains one of these strings. */
+  readonly listContaining: <K extends KindId>(
+    kind: K,
+    strings: readonly string[],
+    namespace?: string,
+  ) => readonly Stored<K>[];
   /** Pods bound to this node. */
   readonly podsOnNode: (node: string) => readonly Stored<'Pod'>[];
   /** Reports every change of these kinds from now on, after the view was updated. Returns a function that stops it. */

@@ -130,7 +130,7 @@ export interface ExaminationParts {
   readonly system: Pick<ActorSystem, 'ask' | 'ref'>;
   readonly mesh: Pick<Mesh, 'self' | 'members' | 'member'>;
   readonly clock: Clock;
-  readonly view: Pick<ObjectView, 'list'>;
+  readonly view: Pick<ObjectView, 'list' | 'listContaining'>;
   readonly register?: ZoneRegister;
   readonly backup?: () => BackupTrouble | undefined;
   readonly losses?: () => readonly HardLoss[];
@@ -215,14 +215,18 @@ function zoneOf(
   };
 }
 
-const unreached = (view: Pick<ObjectView, 'list'>): NonNullable<Examination['unreached']> =>
+const unreached = (
+  view: Pick<ObjectView, 'list' | 'listContaining'>,
+): NonNullable<Examination['unreached']> =>
   view.list('AlertReceiver').flatMap(({ metadata, status }) => {
     const reached = findCondition(status?.conditions, REACHED);
     if (reached?.status !== 'False') return [];
     return [{ receiver: metadata?.name ?? '', why: reached.message ?? '' }];
   });
 
-function heldVolumes(view: Pick<ObjectView, 'list'>): NonNullable<Examination['heldVolumes']> {
+function heldVolumes(
+  view: Pick<ObjectView, 'list' | 'listContaining'>,
+): NonNullable<Examination['heldVolumes']> {
   const nodes = new Map(view.list('Node').map((node) => [node.metadata?.name ?? '', node]));
   const get = ((kind: KindId, _namespace: string, name: string) =>
     view.list(kind).find(({ metadata }) => metadata?.name === name)) as ObjectView['get'];
@@ -243,7 +247,7 @@ function heldVolumes(view: Pick<ObjectView, 'list'>): NonNullable<Examination['h
 }
 
 /** Those for which a machine needs programs of its own. */
-function mountedTypes(view: Pick<ObjectView, 'list'>): readonly string[] {
+function mountedTypes(view: Pick<ObjectView, 'list' | 'listContaining'>): readonly string[] {
   const sources = [
     ...view.list('PersistentVolume').map(({ spec }) => spec ?? {}),
     ...view.list('Pod').flatMap(({ spec }) => spec?.volumes ?? []),
@@ -251,7 +255,9 @@ function mountedTypes(view: Pick<ObjectView, 'list'>): readonly string[] {
   return Object.keys(VOLUME_PACKAGES).filter((type) => sources.some((source) => type in source));
 }
 
-const waitingWriters = (view: Pick<ObjectView, 'list'>): Examination['waiting'] =>
+const waitingWriters = (
+  view: Pick<ObjectView, 'list' | 'listContaining'>,
+): Examination['waiting'] =>
   view.list('Pod').flatMap((pod) => {
     const condition = findCondition(pod.status?.conditions, AWAITING_FENCE);
     if (condition?.reason !== FENCE_UNKNOWN) return [];

@@ -10,16 +10,17 @@ export interface SandboxFailure {
   readonly why: string;
 }
 
+const REASON = 'FailedCreatePodSandBox';
 /** A single failure is normal while a node starts. */
 const LEAST_FAILURES = 3;
 
 /** One for each node. A container that started there since the first failure shows that only the pod is at fault. */
-export function sandboxFailures(view: Pick<ObjectView, 'list'>): readonly SandboxFailure[] {
+export function sandboxFailures(
+  view: Pick<ObjectView, 'list' | 'listContaining'>,
+): readonly SandboxFailure[] {
   const events = view
-    .list('Event')
-    .filter(
-      ({ reason, count = 1 }) => reason === 'FailedCreatePodSandBox' && count >= LEAST_FAILURES,
-    );
+    .listContaining('Event', [REASON])
+    .filter(({ reason, count = 1 }) => reason === REASON && count >= LEAST_FAILURES);
   if (events.length === 0) return [];
   const pods = new Map(view.list('Pod').map((pod) => [pod.metadata?.uid, pod]));
   const lastStartMs = new Map<string, number>();

@@ -5,6 +5,7 @@ import { prefixEnd } from '../../../consensus/index.ts';
 import type { KeyValue } from '../../../consensus/index.ts';
 import { controllerOf } from '../../kinds/meta/meta.ts';
 import { isPodTerminal } from '../../kinds/pod/pod-status.ts';
+import { lastWrittenMs } from '../event-recording.ts';
 import type { KindId, ObjectTypes, Stored } from '../../kinds/kinds.ts';
 
 /** The index entry of one stored object. */
@@ -20,6 +21,8 @@ export interface IndexEntry {
   readonly node: string;
   /** Whether this is a pod that has succeeded or failed. */
   readonly hasEnded: boolean;
+  /** When an Event was last written. Undefined for other kinds, and for an Event that is being deleted already. */
+  readonly eventMs: number | undefined;
 }
 
 export interface ObjectIndex {
@@ -33,6 +36,8 @@ export interface ObjectIndex {
   readonly byNode: (node: string) => readonly IndexEntry[];
   /** The pods that have succeeded or failed, in key order. */
   readonly ended: () => readonly IndexEntry[];
+  /** The entries with the lowest `eventMs`, in that order. */
+  readonly oldestEvents: (limit: number) => readonly IndexEntry[];
   readonly put: (entry: IndexEntry) => void;
   readonly delete: (key: string) => void;
   /** Not sorted. */
@@ -47,6 +52,7 @@ export function indexEntry(kv: KeyValue, kind: KindId, object: Stored<KindId>): 
   const spec = (object as ObjectTypes['Pod']).spec;
   const ownerUid = controllerOf(object)?.uid ?? '';
   const others = (object.metadata?.ownerReferences ?? []).filter(({ uid }) => uid !== ownerUid);
+  const isLiveEvent = kind === 'Event' && object.metadata?.deletionTimestamp === undefined;
   return {
     kind,
     kv,
@@ -55,6 +61,7 @@ export function indexEntry(kv: KeyValue, kind: KindId, object: Stored<KindId>): 
     otherOwnerUids: others.length === 0 ? NOBODY : others.map(({ uid }) => uid),
     node: kind === 'Pod' ? (spec?.nodeName ?? '') : '',
     hasEnded: kind === 'Pod' && isPodTerminal(object as Stored<'Pod'>),
+    eventMs: isLiveEvent ? lastWrittenMs(object as Stored<'Event'>) : undefined,
   };
 }
 
@@ -71,6 +78,7 @@ export function createObjectIndex(): ObjectIndex {
   const owners = new Map<string, Set<string>>();
   const nodes = new Map<string, Set<string>>();
   const ended = new Set<string>();
+  const events = new sortedBtree.default<IndexEntry, undefined>(undefined, compareEvents);
   /** Each kind is sorted by itself, because most lists are of kinds with few objects. */
   const kinds = new Map<KindId, SortedPlaces>();
 
@@ -91,6 +99,7 @@ export function createObjectIndex(): ObjectIndex {
     for (const uid of [entry.ownerUid, ...entry.otherOwnerUids]) unlink(owners, uid, key);
     unlink(nodes, entry.node, key);
     ended.delete(key);
+    if (entry.eventMs !== undefined) events.delete(entry);
   };
 
   return {
@@ -106,6 +115,7 @@ export function createObjectIndex(): ObjectIndex {
     byOwner: (uid) => inKeyOrder(owners.get(uid)),
     byNode: (node) => inKeyOrder(nodes.get(node)),
     ended: () => inKeyOrder(ended),
+    oldestEvents: (limit) => events.toArray(limit).map(([entry]) => entry),
     put: (entry) => {
       const { key } = entry.kv;
       const place = places.get(key);
@@ -121,6 +131,7 @@ export function createObjectIndex(): ObjectIndex {
       for (const uid of [entry.ownerUid, ...entry.otherOwnerUids]) link(owners, uid, key);
       link(nodes, entry.node, key);
       if (entry.hasEnded) ended.add(key);
+      if (entry.eventMs !== undefined) events.set(entry, undefined);
     },
     delete: (key) => {
       const entry = places.get(key)?.entry;
@@ -135,6 +146,9 @@ export function createObjectIndex(): ObjectIndex {
 
 const compareKeys = (left: string, right: string): number =>
   left < right ? -1 : left > right ? 1 : 0;
+
+const compareEvents = (left: IndexEntry, right: IndexEntry): number =>
+  left.eventMs! - right.eventMs! || compareKeys(left.kv.key, right.kv.key);
 
 function link(index: Map<string, Set<string>>, at: string, key: string): void {
   if (at === '') return;

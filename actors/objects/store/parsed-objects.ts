@@ -145,6 +145,12 @@ export function createParsedObjects(parsedMost: number): ParsedObjects {
       listLeadingTo: <K extends LeadingKind>(kind: K, place: Place) =>
         objectsAt<K>(selections.leadingTo(kind, place)),
       endedPods: () => index.ended().map((entry) => objectOf<'Pod'>(entry)),
+      oldestEvents: (limit) => index.oldestEvents(limit).map((entry) => objectOf<'Event'>(entry)),
+      listContaining: <K extends KindId>(kind: K, strings: readonly string[], namespace?: string) =>
+        index
+          .ofKind(kind, storePrefix(kind, namespace))
+          .filter(({ kv }) => strings.some((string) => kv.value.includes(string)))
+          .map((entry) => objectOf<K>(entry)),
       podsOnNode: (node) => index.byNode(node).map((entry) => objectOf<'Pod'>(entry)),
     },
     absorb,

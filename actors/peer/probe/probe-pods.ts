@@ -37,7 +37,7 @@ export interface ProbePodsOptions {
   readonly node: string;
   readonly machine: ProbeMachine;
   readonly driver: ContainerDriver;
-  readonly view: Pick<ObjectView, 'get' | 'list'>;
+  readonly view: Pick<ObjectView, 'get' | 'list' | 'listContaining'>;
   readonly staticPods: StaticPodSource | undefined;
   readonly clock: Clock;
   readonly random: Random;
@@ -106,7 +106,7 @@ async function untilRunning(
     const waitedMs = clock.monotonicMs() - startMs;
     if (waitedMs < WARNED_TIMEOUT_MS) continue;
     const warning = view
-      .list('Event')
+      .listContaining('Event', [pod])
       .findLast(({ type, involvedObject }) => type === 'Warning' && involvedObject.name === pod);
     if (warning !== undefined) return refuse(warning.message ?? '');
     if (waitedMs < START_TIMEOUT_MS) continue;

@@ -10,7 +10,7 @@ import type { Plan } from './controller.ts';
  */
 export const PLAN_LIMIT = OPERATIONS_LIMIT - 8;
 /** The most independent writes in one plan, so that one that fails delays only these. */
-const BURST_LIMIT = 50;
+export const BURST_LIMIT = 50;
 
 /** Takes the first of these writes; the rest follows at once. */
 export const burstOf = (writes: readonly ObjectWrite[]): Plan => ({

@@ -81,7 +81,9 @@ function answer(peer: TestPeer): void {
 }
 
 const examineFrom = async ({ system, mesh }: TestPeer): Promise<Diagnosis> =>
-  diagnose(await examine({ system, mesh, clock, view: { list: () => [] } }));
+  diagnose(
+    await examine({ system, mesh, clock, view: { list: () => [], listContaining: () => [] } }),
+  );
 
 describe('links', () => {
   let authority: TestAuthority;

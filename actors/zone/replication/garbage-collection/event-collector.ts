@@ -1,29 +1,38 @@
-// Deletes Events an hour after they were last written.
+// Deletes Events an hour after they were last written, oldest first. A step costs the same however many Events exist.
 
 import type { Event } from 'kubernetes-types/core/v1.d.ts';
 import type { Controller, Moment, Plan } from '../../duties/controller.ts';
-import { burstOf } from '../../duties/plan-size.ts';
+import { NO_PLAN } from '../../duties/controller.ts';
+import { BURST_LIMIT } from '../../duties/plan-size.ts';
 import { EVENT_KEPT_MS, isEventExpired, lastWrittenMs } from '../../../objects/event-recording.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 
-/** The Events of one minute are deleted together, with one timer and few transactions. */
+/** The Events of one minute are deleted together, in few transactions. */
 const BUCKET_MS = 60_000;
+/** The only work key, so that no two plans delete the same Events. */
+const KEY = 'oldest';
 
-const bucketOf = (event: Event): number => Math.floor(lastWrittenMs(event) / BUCKET_MS);
+const dueMsOf = (event: Event): number =>
+  (Math.floor(lastWrittenMs(event) / BUCKET_MS) + 1) * BUCKET_MS + EVENT_KEPT_MS;
 
-/** A key is the number of a minute since the Unix epoch. */
-export function reconcileEvents(view: ObjectView, key: string, moment: Moment): Plan {
-  const dueMs = (Number(key) + 1) * BUCKET_MS + EVENT_KEPT_MS;
-  if (dueMs > moment.nowMs) return { writes: [], requeueAfterMs: dueMs - moment.nowMs };
-  const over = view.list('Event').filter((event) => isEventExpired(event, moment.nowMs));
-  return burstOf(over.map((object) => ({ type: 'delete', kind: 'Event', object })));
+function reconcileEvents(view: ObjectView, _key: string, { nowMs }: Moment): Plan {
+  const [oldest] = view.oldestEvents(1);
+  if (oldest === undefined) return NO_PLAN;
+  const waitMs = dueMsOf(oldest) - nowMs;
+  // A client may have set a time in the far future.
+  if (waitMs > 0) return { writes: [], requeueAfterMs: Math.min(waitMs, EVENT_KEPT_MS) };
+  const due = view.oldestEvents(BURST_LIMIT).filter((event) => isEventExpired(event, nowMs));
+  return {
+    writes: due.map((object) => ({ type: 'delete', kind: 'Event', object })),
+    requeueAfterMs: 0,
+  };
 }
 
 export const eventCollector: Controller = {
   name: 'event-collector',
   writes: { Event: ['delete'] },
   kinds: ['Event'],
-  keysOf: ({ object }) => (object === undefined ? [] : [String(bucketOf(object as Event))]),
-  allKeys: (view) => [...new Set(view.list('Event').map((event) => String(bucketOf(event))))],
+  keysOf: ({ object }) => (object === undefined ? [] : [KEY]),
+  allKeys: () => [KEY],
   reconcile: reconcileEvents,
 };

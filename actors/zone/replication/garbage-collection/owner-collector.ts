@@ -125,6 +125,9 @@ const keyOf = (kind: KindId, { metadata }: KubernetesObject): string =>
 const isConcerned = (object: KubernetesObject): boolean =>
   isEnding(object) || (object.metadata?.ownerReferences ?? []).length > 0;
 
+/** An object whose text has neither field is not concerned, so it need not be parsed. That spares most Events. */
+const CONCERNED_FIELDS = ['deletionTimestamp', 'ownerReferences'];
+
 function keysOf(change: ObjectChange, view: ObjectView): readonly string[] {
   const { kind, key, object, previous } = change;
   const own = `${kind}/${key.namespace}/${key.name}`;
@@ -152,7 +155,7 @@ export const ownerCollector: Controller = {
     view
       .kinds()
       .ids.flatMap((kind) =>
-        (view.list(kind) as readonly KubernetesObject[])
+        (view.listContaining(kind, CONCERNED_FIELDS) as readonly KubernetesObject[])
           .filter(isConcerned)
           .map((object) => keyOf(kind, object)),
       ),

@@ -24,7 +24,7 @@ function failures(count: number, ...pods: readonly object[]) {
     count,
   };
   const list = (kind: string) => (kind === 'Event' ? [event] : pods);
-  return sandboxFailures({ list } as Pick<ObjectView, 'list'>);
+  return sandboxFailures({ list, listContaining: list } as unknown as ObjectView);
 }
 
 describe('failed sandboxes', () => {
