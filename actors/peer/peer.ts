@@ -386,7 +386,7 @@ function spawnActors(
     ...told.measuring.survey(),
     ...(await surveyWork(name, objects.view, work)),
   });
-  const source = { name, version, mesh, survey, extensions: told.extensions };
+  const source = { name, version, mesh, store, survey, extensions: told.extensions };
   system.spawn(doctorProtocol.path, doctorActor, source, supervision);
   const lifecycle = { store, objects, mesh, sparesForeignNodes: options.hasControllers === false };
   system.spawn('node-lifecycle', nodeLifecycleActor, lifecycle, supervision);

@@ -94,6 +94,8 @@ export interface RaftCore {
   leaderContact: number;
   /** This replica would be a poor leader, so it lets others campaign first. */
   isReluctant: boolean;
+  /** Multiplies the election timeout while replicas lag; 1 otherwise. Safety does not depend on it. */
+  timeoutFactor: number;
 
   /** The answers to a candidate's campaign. */
   votes: Map<ReplicaId, boolean>;
@@ -181,6 +183,10 @@ export function drawElectionTimeout(core: RaftCore): void {
       ? hurriedTimeout(core)
       : electionTicks + core.random.integer(electionTicks);
 }
+
+/** The shortest election timeout at present, in ticks. */
+export const currentElectionTicks = ({ config, timeoutFactor }: RaftCore): number =>
+  config.electionTicks * timeoutFactor;
 
 /** Whether it may campaign: it votes in the configuration that it knows, and its state machine is complete. */
 export function isPromotable(core: RaftCore): boolean {

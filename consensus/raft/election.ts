@@ -12,6 +12,7 @@
 
 import { isVoter, membersOf } from './conf-change/draft.ts';
 import {
+  currentElectionTicks,
   drawElectionTimeout,
   envelope,
   isPromotable,
@@ -38,7 +39,10 @@ type Campaign = 'pre-vote' | 'vote' | 'transfer';
 export function tickElection(core: RaftCore): void {
   core.electionElapsed++;
   const patience = core.isReluctant ? 2 * core.config.electionTicks : 0;
-  if (core.electionElapsed < core.electionTimeout + patience || !isPromotable(core)) return;
+  // A hurried campaign follows a verdict of the failure detector, which has allowed for lag already.
+  const factor = core.hurriedCampaigns > 0 ? 1 : core.timeoutFactor;
+  const timeout = (core.electionTimeout + patience) * factor;
+  if (core.electionElapsed < timeout || !isPromotable(core)) return;
   core.electionElapsed = 0;
   campaign(core, 'pre-vote');
 }
@@ -140,7 +144,7 @@ export function isTooSoon(core: RaftCore, message: Vote | PreVote): boolean {
   if (message.type === 'vote' && message.isTransfer) return false;
   if (core.role === 'leader') return true;
   if (core.hurriedCampaigns > 0) return false;
-  return core.leader !== 0 && core.now - core.leaderContact < core.config.electionTicks;
+  return core.leader !== 0 && core.now - core.leaderContact < currentElectionTicks(core);
 }
 
 /** Counts an answer to the current campaign; answers to earlier ones are dropped. */

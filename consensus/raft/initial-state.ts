@@ -87,6 +87,7 @@ export function createCore(
     suspectedLeader: 0,
     leaderContact: 0,
     isReluctant: false,
+    timeoutFactor: 1,
     votes: new Map(),
     progress: new Map(),
     pendingConfIndex: 0,

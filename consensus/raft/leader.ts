@@ -3,6 +3,7 @@
 import { assert } from '../../runtime/index.ts';
 import { membersOf } from './conf-change/draft.ts';
 import { becomeFollower, resetRole } from './roles.ts';
+import { currentElectionTicks } from './core.ts';
 import type { RaftCore } from './core.ts';
 import { proposeAutoLeave } from './membership.ts';
 import type { Message } from './messages.ts';
@@ -42,7 +43,7 @@ export function becomeLeader(core: RaftCore): void {
 }
 
 export function tickLeader(core: RaftCore): void {
-  if (ticksSinceQuorum(core) >= core.config.electionTicks) {
+  if (ticksSinceQuorum(core) >= currentElectionTicks(core)) {
     // A leader that is cut off steps down, at the latest when others may elect a successor.
     becomeFollower(core, core.term, 0);
     return;

@@ -87,6 +87,8 @@ export interface Raft {
   readonly campaign: () => void;
   /** While set, this replica campaigns only after all others had time to; nothing else changes. */
   readonly setReluctant: (isReluctant: boolean) => void;
+  /** Multiplies the election timeout, and the time for which a leader leads without hearing from a quorum. */
+  readonly setTimeoutFactor: (factor: number) => void;
   /**
    * The failure detector suspects the leader: elect another soon, unless it was heard just now. Call this with each
    * tick while the suspicion lasts.
@@ -144,6 +146,7 @@ export function createRaft(
     transferLeader: (to) => transferLeader(core, to),
     campaign: () => campaign(core, 'pre-vote'),
     setReluctant: (isReluctant) => void (core.isReluctant = isReluctant),
+    setTimeoutFactor: (factor) => void (core.timeoutFactor = factor),
     suspectLeader: () => suspectLeader(core),
     reportUnreachable: (id) => reportUnreachable(core, id),
     reportSnapshot: (id, isDelivered) => reportSnapshot(core, id, isDelivered),

@@ -61,7 +61,13 @@ export type WireMessage =
 
 /** Messages from other replicas, checked on arrival. */
 export type RemoteMessage =
-  | { readonly type: 'raft'; readonly from: Sender; readonly messages: readonly WireMessage[] }
+  | {
+      readonly type: 'raft';
+      readonly from: Sender;
+      readonly messages: readonly WireMessage[];
+      /** The sender's lag, if it has any; see `lag.ts`. Release 0.2.0 ignores it. */
+      readonly lagMs?: number;
+    }
   | { readonly type: 'hand-over'; readonly from: Sender; readonly writes: readonly HandedWrite[] }
   /** These writes were surely not proposed. */
   | {

@@ -51,12 +51,15 @@ function sendMessages(replica: Replica, ctx: ReplicaContext, messages: readonly 
     if (batch === undefined) byReplica.set(message.to, [sent]);
     else batch.push(sent);
   }
+  const { self: from, lagMs } = replica;
   for (const [to, batch] of byReplica) {
     const peer = peerOf(replica, to);
     // Before its first message, a new replica's peer may be unknown; Raft repeats the message itself.
     if (peer === undefined) continue;
     for (const part of cutBySize(batch, bytesOf)) {
-      replica.replicaAt(peer).tell({ type: 'raft', from: replica.self, messages: part });
+      replica
+        .replicaAt(peer)
+        .tell({ type: 'raft', from, messages: part, ...(lagMs > 0 && { lagMs }) });
     }
   }
 }
@@ -90,6 +93,7 @@ export function writeCommit(replica: Replica, ctx: ReplicaContext): void {
 }
 
 function append(replica: Replica, ctx: ReplicaContext, token: number, batch: LogBatch): void {
+  replica.diskWatch.writeStarted();
   ctx.run(
     () => replica.writes.append(batch),
     (outcome) =>

@@ -3,8 +3,10 @@
 import type { Actor } from '../../runtime/index.ts';
 import { doorOf, failed, ok, SkeinError, unreachable } from '../../runtime/index.ts';
 import { compactionsDue } from '../store/compaction.ts';
+import { createDiskWatch } from './disk-watch.ts';
 import { createEntryPacker } from './entry-packing.ts';
 import { refresh, REFRESH_EVERY_TICKS } from './freshness.ts';
+import { createLagMeter, timeoutFactorOf } from './lag.ts';
 import { endExpiredLeases, keepLease, renewalAnswered, renewForPeer } from './leases.ts';
 import { admitSender, fencedByOther, isLossProven, seekAsked, seekLeader } from './fence.ts';
 import { goOnLeaving, handOver, letGo, startLeaving } from './leaving.ts';
@@ -28,6 +30,7 @@ import type {
 } from './replica.ts';
 import { considerMemory, createHoldings, holdingTold } from './memory.ts';
 import { considerRoom, createRoom, roomTold } from './room.ts';
+import { considerDisk, considerLag, writeEnded } from './slowness.ts';
 import { createSnapshotReceiver } from './snapshot-receiver.ts';
 import { createSnapshotSender } from './snapshot-sender.ts';
 import { chunkRead, chunkReceived, chunkWanted, nudgeTransfers } from './snapshot-transfers.ts';
@@ -37,7 +40,7 @@ import { ASK_AGAIN_MS, PROGRESS_EVERY_TICKS, STATUS_EVERY_TICKS, TICK_MS } from 
 import { createVoterWatch } from './voter-watch.ts';
 import { considerVoters, joinAsked, leaveAsked } from './voters.ts';
 
-/** How long a renewal may wait for a quorum at the leader. */
+/** How long a renewal may wait for a quorum at a leader without lag. */
 const RENEWAL_WAIT_MS = 2_000;
 
 export const replicaActor: Actor<ReplicaMessage, Replica, ReplicaOptions> = {
@@ -64,6 +67,10 @@ export const replicaActor: Actor<ReplicaMessage, Replica, ReplicaOptions> = {
       briefing: createBriefing(),
       wasLeader: false,
       ticks: 0,
+      tickDueMs: ctx.clock.monotonicMs() + TICK_MS,
+      lag: createLagMeter(),
+      lagMs: 0,
+      diskWatch: createDiskWatch(),
       votersDueMs: 0,
       voterWatch: createVoterWatch(),
       compactingTo: 0,
@@ -134,6 +141,7 @@ function handle(replica: Replica, message: ReplicaMessage, ctx: ReplicaContext):
 function fromReplica(replica: Replica, message: RemoteMessage, ctx: ReplicaContext): void {
   switch (message.type) {
     case 'raft':
+      replica.lag.report(message.from.replica, message.lagMs ?? 0, ctx.clock.monotonicMs());
       for (const each of message.messages) {
         // If this replica has lost data, the rest of the message is ignored.
         if (isLossProven(replica, each, ctx)) return;
@@ -164,8 +172,10 @@ function fromReplica(replica: Replica, message: RemoteMessage, ctx: ReplicaConte
       return seekAsked(replica, message.from);
     case 'fenced':
       return fencedByOther(replica, message, ctx);
-    case 'renew':
-      return renewForPeer(replica, ctx, message, ctx.clock.monotonicMs() + RENEWAL_WAIT_MS);
+    case 'renew': {
+      const waitMs = RENEWAL_WAIT_MS * timeoutFactorOf(replica.lagMs);
+      return renewForPeer(replica, ctx, message, ctx.clock.monotonicMs() + waitMs);
+    }
     case 'snapshot-chunk':
       return chunkReceived(replica, ctx, message);
     case 'snapshot-wanted':
@@ -216,6 +226,7 @@ function fromSelf(replica: Replica, message: SelfMessage, ctx: ReplicaContext): 
       replica.isFlushDue = false;
       return flush(replica, ctx);
     case 'persisted':
+      writeEnded(replica, ctx);
       replica.raft.persisted(message.token);
       // After a write, a full disk is noticed at once and not only at the next tick.
       return replica.writes.hasRoom() ? undefined : considerRoom(replica, ctx);
@@ -241,6 +252,8 @@ function fromSelf(replica: Replica, message: SelfMessage, ctx: ReplicaContext): 
 function tick(replica: Replica, ctx: ReplicaContext): void {
   const now = ctx.clock.monotonicMs();
   ctx.after('tick', TICK_MS, { type: 'tick' });
+  considerLag(replica, ctx, now);
+  replica.tickDueMs = now + TICK_MS;
   replica.raft.tick();
   suspectLeader(replica);
   replica.pending.expire(now);
@@ -249,6 +262,7 @@ function tick(replica: Replica, ctx: ReplicaContext): void {
   writeCommit(replica, ctx);
   nudgeTransfers(replica, now);
   considerRoom(replica, ctx);
+  considerDisk(replica, ctx, now);
   considerMemory(replica, now);
   saveSnapshotIfDue(replica, ctx);
   if (replica.wasLeader) {
@@ -264,11 +278,15 @@ function tick(replica: Replica, ctx: ReplicaContext): void {
   if (replica.ticks % PROGRESS_EVERY_TICKS === 0) replica.machine.tellProgress();
 }
 
-/** If the mesh suspects the leader's peer, a new election starts sooner, and much sooner when that peer was killed. */
+/**
+ * If the mesh suspects the leader's peer, a new election starts sooner, and much sooner when that peer was killed. The
+ * suspicions of a lagging peer are often wrong, so it waits until the mesh declares the leader dead.
+ */
 function suspectLeader(replica: Replica): void {
   const { role, leader } = replica.raft.status();
   const peer = role === 'follower' && leader !== 0 ? peerOf(replica, leader) : undefined;
-  if (peer !== undefined && !replica.health.isAlive(peer)) replica.raft.suspectLeader();
+  if (peer === undefined || replica.health.isAlive(peer)) return;
+  if (replica.lagMs === 0 || replica.health.deadForMs(peer) > 0) replica.raft.suspectLeader();
 }
 
 /** Everything that arrived in this turn is sent together. */

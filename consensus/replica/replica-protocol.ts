@@ -49,11 +49,12 @@ export const replicaProtocol: Protocol<RemoteMessage> = {
   path: 'zone-log',
   lane: 'log',
   messages: {
-    raft: fromReplica((value) =>
-      isList(value['messages'], (each) => isOfReplica(each, value['from'] as Sender))
+    raft: fromReplica(({ from, messages, lagMs = 0 }) => {
+      if (!isCount(lagMs)) return 'invalid lag';
+      return isList(messages, (each) => isOfReplica(each, from as Sender))
         ? undefined
-        : 'no messages of its sender',
-    ),
+        : 'no messages of its sender';
+    }),
     'hand-over': fromReplica(({ writes }) =>
       isList(writes, isHandedWrite) ? undefined : 'no writes',
     ),

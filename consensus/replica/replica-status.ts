@@ -8,7 +8,9 @@ import { raftTiming, TICK_MS } from './timing.ts';
 
 export function postStatus(replica: Replica): void {
   const { raft, machine, status } = replica;
-  const { role, term, applied, conf, ticksSinceContact } = raft.status();
+  const { role, term, applied, conf, ticksSinceContact, leader: leaderId } = raft.status();
+  const lagMs = Math.max(replica.lagMs, replica.lag.reportedMs(leaderId));
+  const slowDisk = replica.diskWatch.report();
   const leader = leadingPeer(replica);
   const isWitness = (id: number): boolean => replicaRecord(machine.view, id)?.isWitness === true;
   const isVoter = conf.voters.includes(replica.self.replica);
@@ -25,6 +27,9 @@ export function postStatus(replica: Replica): void {
     // A leader hears from its quorum within two heartbeats.
     staleMs: hasQuorum ? 0 : ticksSinceContact * TICK_MS,
     ...(replica.room.short.size === 0 ? {} : { fullDisks: peersOf(replica, replica.room.short) }),
+    stateBytes: machine.liveBytes(),
+    ...(lagMs > 0 && { lagMs }),
+    ...(slowDisk !== undefined && { slowDisk }),
   };
   status.post(posted);
 }

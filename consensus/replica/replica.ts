@@ -10,6 +10,8 @@ import type { SetAside } from '../log/set-aside.ts';
 import type { Retention } from '../store/compaction.ts';
 import type { Lessor } from '../store/lessor.ts';
 import type { CommandAnswer, StateMachine } from '../store/state-machine.ts';
+import type { DiskWatch } from './disk-watch.ts';
+import type { LagMeter } from './lag.ts';
 import type { PendingWrites } from './pending-writes.ts';
 import type {
   LocalRequest,
@@ -212,6 +214,12 @@ export interface Replica extends ReplicaOptions {
   readonly briefing: Briefing;
   wasLeader: boolean;
   ticks: number;
+  /** When the next tick should come, by the monotonic clock. */
+  tickDueMs: number;
+  readonly lag: LagMeter;
+  /** The lag that its timeouts allow for: its own, and in a leader that of its quorum. */
+  lagMs: number;
+  readonly diskWatch: DiskWatch;
   /** When the voters are checked next, by the monotonic clock. */
   votersDueMs: number;
   readonly voterWatch: VoterWatch;

@@ -1,5 +1,6 @@
 // Finds the peer on which a replica lives.
 
+import { timeoutFactorOf } from './lag.ts';
 import { replicaRecord } from './replica-records.ts';
 import type { Replica } from './replica.ts';
 import { raftTiming } from './timing.ts';
@@ -18,6 +19,7 @@ export const peersOf = (replica: Replica, ids: Iterable<number>): readonly strin
 /** The peer that leads. A learner never campaigns, so a leader that it has not heard for long counts as none. */
 export function leadingPeer(replica: Replica): string | undefined {
   const { leader, role, ticksSinceContact } = replica.raft.status();
-  const isSilent = role !== 'leader' && ticksSinceContact > 2 * raftTiming.electionTicks;
+  const timeoutTicks = 2 * raftTiming.electionTicks * timeoutFactorOf(replica.lagMs);
+  const isSilent = role !== 'leader' && ticksSinceContact > timeoutTicks;
   return leader === 0 || isSilent ? undefined : peerOf(replica, leader);
 }

@@ -205,3 +205,9 @@ function stepsOf({ addLearners, promote, demote, remove }: VoterChange): ConfSte
 /** The best successor of this leader. */
 export const successor = (replica: Replica): number | undefined =>
   heirAmong(otherVoters(replica, replica.raft.status()));
+
+/** The best successor among the voters that have all committed entries on their disks. */
+export function durableSuccessor(replica: Replica): number | undefined {
+  const status = replica.raft.status();
+  return heirAmong(otherVoters(replica, status).filter(({ match }) => match >= status.commit));
+}

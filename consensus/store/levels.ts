@@ -40,6 +40,7 @@ export const LEVELS = [
     commit: '26568d6c',
     brings: {
       'volume-schedules': 'Scheduled backups may include the data of volumes.',
+      'duty-lease-change': 'The holder of a duty may move its lock to a longer or shorter lease.',
     },
   },
 ] as const;

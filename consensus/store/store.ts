@@ -143,6 +143,18 @@ export interface WriteOptions {
   readonly onBehalfOf?: string;
 }
 
+/** Writes to this peer's Raft log that took a second or more. The counts include one that still hangs. */
+export interface SlowDisk {
+  /** How long the current write has taken if it is slow, otherwise 0. */
+  readonly hangingMs: number;
+  /** Since the peer started. */
+  readonly total: number;
+  /** In the last ten minutes. */
+  readonly recent: number;
+  /** Of the recent ones. */
+  readonly longestMs: number;
+}
+
 /** What this peer knows about its zone's log. */
 export interface StoreStatus {
   readonly role: 'leader' | 'follower' | 'candidate' | 'learner';
@@ -160,6 +172,12 @@ export interface StoreStatus {
   readonly staleMs: number;
   /** Peers with a full disk, as far as this one knows; only the leader knows all. Absent for none. */
   readonly fullDisks?: readonly string[];
+  /** The size of all keys and values, without history. Absent until the replica runs. */
+  readonly stateBytes?: number;
+  /** How long this peer, its leader or the leader's quorum have stalled repeatedly of late. Absent if they have not. */
+  readonly lagMs?: number;
+  /** Absent until the first slow write. */
+  readonly slowDisk?: SlowDisk;
 }
 
 /** The port through which all actors read and write the store. */

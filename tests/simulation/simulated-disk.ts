@@ -35,6 +35,8 @@ export interface SimulatedDisk {
   readonly crashAfter: (operations: number, ended: () => void, how?: 'power' | 'exit') => void;
   readonly setCapacityBytes: (bytes: number) => void;
   readonly setMaxLatencyMs: (ms: number) => void;
+  /** No operation that begins within this time completes before its end. */
+  readonly hangFor: (ms: number) => void;
   /** While on, syncs answer but do nothing. */
   readonly setLying: (isLying: boolean) => void;
   /** The next operation of that kind rejects after doing a part of its work; undefined takes it back. */
@@ -74,6 +76,7 @@ interface Machine {
   readonly clock: Clock;
   readonly random: Random;
   maxLatencyMs: number;
+  hangsUntilMs: number;
   capacityBytes: number;
   /** Counts crashes: whoever belongs to an earlier life is dead. */
   life: number;
@@ -95,6 +98,7 @@ export function createSimulatedDisk(options: SimulatedDiskOptions): SimulatedDis
     clock,
     random,
     maxLatencyMs,
+    hangsUntilMs: 0,
     capacityBytes,
     life: 0,
     operations: 0,
@@ -118,6 +122,7 @@ export function createSimulatedDisk(options: SimulatedDiskOptions): SimulatedDis
       machine.afterCrash = ended;
     },
     setCapacityBytes: (bytes) => void (machine.capacityBytes = bytes),
+    hangFor: (ms) => void (machine.hangsUntilMs = clock.monotonicMs() + ms),
     setMaxLatencyMs: (ms) => void (machine.maxLatencyMs = ms),
     setLying: (isLying) => void (machine.isLying = isLying),
     failNext: (kind) => void (machine.failing = kind),
@@ -182,7 +187,8 @@ function operate<T>(machine: Machine, own: number, begin: () => void, end: () =>
       machine.afterCrash();
       return;
     }
-    machine.clock.setTimer(machine.random.float() * machine.maxLatencyMs, () => {
+    const hangMs = Math.max(0, machine.hangsUntilMs - machine.clock.monotonicMs());
+    machine.clock.setTimer(hangMs + machine.random.float() * machine.maxLatencyMs, () => {
       if (own !== machine.life) return;
       try {
         resolve(end());

@@ -7,7 +7,7 @@ import { clockCheck, timeServiceCheck } from './checks/clock-check.ts';
 import { datagramCheck } from './checks/datagram-check.ts';
 import { copiesCheck } from './checks/copies-check.ts';
 import { controlGroupCheck } from './checks/control-group-check.ts';
-import { diskCheck } from './checks/disk-check.ts';
+import { diskCheck, slowWriteCheck } from './checks/disk-check.ts';
 import { engineCheck } from './checks/engine-check.ts';
 import { firewallCheck, forwardingCheck } from './checks/firewall-check.ts';
 import { ingressCheck } from './checks/ingress-check.ts';
@@ -45,6 +45,7 @@ const machineChecks: readonly Check[] = [
   controlGroupCheck,
   portCheck,
   diskCheck,
+  slowWriteCheck,
   roomCheck,
   openFilesCheck,
   logCheck,

@@ -6,7 +6,9 @@ import { open, statfs, unlink } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { release } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
+import { createSingleFlight } from '../../../runtime/index.ts';
 import { unmountableTypes, VOLUME_PACKAGES } from '../../objects/storage/volume-packages.ts';
 import { baseChains, blockingChain, closedPorts, refusesForwarding } from './firewall-rules.ts';
 import type { MachineSurvey } from './machine-survey.ts';
@@ -21,6 +23,8 @@ const PROGRAM_LIMIT_BYTES = 16 << 20;
 const SYNCS = 5;
 /** No more syncs are measured after this total time. */
 const SYNCS_MS = 500;
+/** A measurement that takes longer is reported with this duration, so that a peer with a hanging disk still answers. */
+const SYNC_TIMEOUT_MS = 2_000;
 
 /** What a peer knows of its machine. */
 export interface SurveyedPlace {
@@ -33,7 +37,7 @@ export interface SurveyedPlace {
   readonly memoryBytes: number;
 }
 
-/** Takes at most a second, and omits what cannot be read. `driver` names the driver, and is undefined at a witness. */
+/** Takes at most two seconds, and omits what cannot be read. `driver` names the driver, and is undefined at a witness. */
 export async function surveyMachine(
   driver: string | undefined,
   { directory, sockets: usualSockets, ports, memoryBytes }: SurveyedPlace,
@@ -42,7 +46,7 @@ export async function surveyMachine(
     Promise.all(
       usualSockets.filter(existsSync).map(async (path) => ({ path, answers: await answers(path) })),
     ),
-    measureSync(directory),
+    measureSyncInTime(directory),
     freeBytesOf(directory),
     askTimeService(),
     readFirewall(ports),
@@ -112,6 +116,15 @@ function answers(path: string): Promise<boolean> {
     socket.setTimeout(CONNECT_MS, settle(false));
   });
 }
+
+/** Each hanging sync occupies a thread of Node's small pool, so there is one at a time. */
+const syncMeasurements = createSingleFlight<number | undefined>();
+
+const measureSyncInTime = (directory: string): Promise<number | undefined> =>
+  Promise.race([
+    syncMeasurements(directory, () => measureSync(directory)),
+    delay(SYNC_TIMEOUT_MS, SYNC_TIMEOUT_MS, { ref: false }),
+  ]);
 
 /** Uses a file of its own in the same directory. */
 async function measureSync(directory: string): Promise<number | undefined> {

@@ -1,5 +1,6 @@
 // One peer's report to the doctor: its links to the others, its clock, its version. Small at any size of cluster.
 
+import type { Store } from '../../../consensus/index.ts';
 import type { LinkReport, Member, Mesh, PeerId } from '../../../mesh/index.ts';
 import { z } from 'zod';
 import { extensionSchema } from './extension-memory.ts';
@@ -45,6 +46,8 @@ const accountSchema = z.object({
   datagrams: count,
   noDatagrams: z.array(text(128)).max(TOLD_LIMIT),
   machine: machineSchema.optional(),
+  /** Slow writes to its Raft log. */
+  slowDisk: z.object({ hangingMs: count, recent: count, longestMs: count }).optional(),
   /** What is wrong with webhooks and other servers of users. */
   extensions: extensionSchema.optional(),
 });
@@ -61,6 +64,7 @@ export interface AccountSource {
   readonly name: string;
   readonly version: string;
   readonly mesh: Pick<Mesh, 'self' | 'links' | 'member'>;
+  readonly store?: Pick<Store, 'status'>;
   readonly survey?: SurveyMachine;
   readonly extensions?: Pick<ExtensionMemory, 'tell'>;
 }
@@ -73,7 +77,7 @@ const isCrooked = ({ path, reason }: LinkReport): boolean =>
   path === 'relayed' || (path === 'none' && reason !== undefined);
 
 export function accountOf(
-  { name, version, mesh, extensions: memory }: AccountSource,
+  { name, version, mesh, store, extensions: memory }: AccountSource,
   wallMs: number,
   monotonicMs: number,
   machine?: MachineSurvey,
@@ -83,6 +87,7 @@ export function accountOf(
   const settled = direct.filter(({ sinceMs }) => monotonicMs - sinceMs >= SETTLED_MS);
   const crooked = links.filter(isCrooked);
   const extensions = memory?.tell();
+  const slowDisk = store?.status().slowDisk;
   const slowestMs = Math.max(...direct.map(({ roundTripMs }) => roundTripMs ?? 0));
   return {
     peer: mesh.self,
@@ -107,6 +112,7 @@ export function accountOf(
       .map(({ peer }): PeerId => peer)
       .slice(0, TOLD_LIMIT),
     ...(machine !== undefined && { machine }),
+    ...(slowDisk !== undefined && { slowDisk }),
     ...(extensions !== undefined && { extensions }),
   };
 }

@@ -6,22 +6,24 @@
 //     +--------------------------------------------+                           |
 //     +------------------------------------------------------------------------+
 //        lock gone or of another, lease not renewed in time, work ended: the work is stopped, then the lease ended
+//
+// When the lag of the zone changes, a holder moves its lock to a lease with another term, and renews both meanwhile.
 
-import type { Lease, Store } from '../../../consensus/index.ts';
+import { speaks } from '../../../consensus/index.ts';
+import type { Compare, Lease, Store, Transaction } from '../../../consensus/index.ts';
 import type { Mesh } from '../../../mesh/index.ts';
 import type { Actor, ActorRef, Context, Result } from '../../../runtime/index.ts';
 import { parseAddress, unreachable } from '../../../runtime/index.ts';
 import type { DutyDefinition, Fence } from './duty.ts';
-import { dutyKey, parseHolder } from './duty.ts';
+import { dutyKey, fenceCompare, parseHolder } from './duty.ts';
+import { DUTY_LEASE_MS, INITIAL_TERM, nextLeaseTerm } from './lease-term.ts';
+import type { LeaseTerm } from './lease-term.ts';
 import { rendezvousOrder } from './placement.ts';
 
-/** The term of a duty's lease. A holder that cannot reach a quorum stops within this time. */
-export const DUTY_LEASE_MS = 5_000;
-/** So there are three attempts to renew within a term. */
-const RENEW_EVERY_MS = DUTY_LEASE_MS / 4;
-const RENEW_DEADLINE_MS = DUTY_LEASE_MS / 4;
-/** Work stops this long before the lease may end at the leader, because clocks drift and turns take time. */
-const SAFETY_MS = DUTY_LEASE_MS / 10;
+/** The interval and the timeout of renewals, as a part of the lease's term. So there are three attempts within a term. */
+const RENEW_PART = 1 / 4;
+/** Work stops this part of the term before the lease may end at the leader, because clocks drift and turns take time. */
+const SAFETY_PART = 1 / 10;
 const RETRY_MS = 300;
 /** If the lock stays free, the peer of rank n takes the duty after n times this. */
 const STAND_IN_MS = 1_000;
@@ -43,7 +45,7 @@ export type DutyMessage =
       readonly outcome: Result<Lease>;
     }
   | { readonly type: 'taken'; readonly isOurs: boolean }
-  | { readonly type: 'renew' }
+  | { readonly type: 'renew'; readonly leaseId: number }
   | {
       readonly type: 'renewed';
       readonly leaseId: number;
@@ -53,8 +55,7 @@ export type DutyMessage =
   | { readonly type: 'expired' }
   | { readonly type: 'revoked'; readonly isDone: boolean };
 
-interface Tenure {
-  readonly leaseId: number;
+interface Tenure extends Lease {
   /** By the monotonic clock. The work has stopped by then in any case. */
   readonly validUntilMs: number;
 }
@@ -63,7 +64,11 @@ interface DutyState {
   readonly seat: DutySeat;
   readonly unsubscribe: () => void;
   readonly phase: 'idle' | 'acquiring' | 'holding' | 'resigned';
-  readonly tenure?: Tenure;
+  /** The lease of the lock and, during a change of the term, the lease to which the lock is moving. */
+  readonly leases: readonly Tenure[];
+  /** Whether a lease was requested and the answer is outstanding. */
+  readonly isGranting: boolean;
+  readonly term: LeaseTerm;
   readonly fence?: Fence;
   readonly work?: ActorRef<never>;
   /** Whether the timer for taking over a free duty is running, which must not be restarted by each check. */
@@ -87,11 +92,30 @@ function candidates(mesh: DutySeat['mesh']): readonly string[] {
 }
 
 function idle(state: DutyState): DutyState {
-  const { seat, unsubscribe, standingIn } = state;
-  return { seat, unsubscribe, standingIn, phase: 'idle' };
+  const { seat, unsubscribe, standingIn, term } = state;
+  return { seat, unsubscribe, standingIn, term, phase: 'idle', leases: [], isGranting: false };
+}
+
+const tenureOf = ({ id, ttlMs }: Lease, askedAtMs: number): Tenure => ({
+  id,
+  ttlMs,
+  validUntilMs: askedAtMs + ttlMs * (1 - SAFETY_PART),
+});
+
+const renewAfter = (delayMs: number, leaseId: number, ctx: DutyContext): void =>
+  ctx.after(`renew ${leaseId}`, delayMs, { type: 'renew', leaseId });
+
+/** The lock may be bound to any of these leases, so the work stops with the first one that could end. */
+function holdWith(state: DutyState, leases: readonly Tenure[], ctx: DutyContext): DutyState {
+  const untilMs = Math.min(...leases.map(({ validUntilMs }) => validUntilMs));
+  const leftMs = untilMs - ctx.clock.monotonicMs();
+  if (leftMs <= 0) return retry(giveUp({ ...state, leases }, 'renewed too late', ctx), ctx);
+  ctx.after('expired', leftMs, { type: 'expired' });
+  return { ...state, leases };
 }
 
 function revoke(state: DutyState, leaseId: number, ctx: DutyContext): void {
+  ctx.cancel(`renew ${leaseId}`);
   ctx.run(
     () => state.seat.store.revokeLease(leaseId),
     ({ ok: isDone }) => ({ type: 'revoked', isDone }),
@@ -101,22 +125,58 @@ function revoke(state: DutyState, leaseId: number, ctx: DutyContext): void {
 /** Stops the work first, then releases the lease. */
 function giveUp(state: DutyState, reason: string, ctx: DutyContext): DutyState {
   if (state.work !== undefined) ctx.stop(state.work);
-  ctx.cancel('renew');
   ctx.cancel('expired');
   if (state.fence !== undefined) {
     ctx.log.info('duty given up', { duty: state.seat.definition.name, why: reason });
   }
-  if (state.tenure !== undefined) revoke(state, state.tenure.leaseId, ctx);
+  for (const { id } of state.leases) revoke(state, id, ctx);
   return idle(state);
 }
 
-function acquire(state: DutyState, ctx: DutyContext): DutyState {
+function withCurrentTerm(state: DutyState, ctx: DutyContext): DutyState {
+  const { lagMs = 0 } = state.seat.store.status();
+  return { ...state, term: nextLeaseTerm(state.term, lagMs, ctx.clock.monotonicMs()) };
+}
+
+function requestLease(state: DutyState, ctx: DutyContext): DutyState {
   const askedAtMs = ctx.clock.monotonicMs();
   ctx.run(
-    () => state.seat.store.grantLease(DUTY_LEASE_MS),
+    () => state.seat.store.grantLease(state.term.ttlMs),
     (outcome) => ({ type: 'granted', askedAtMs, outcome }),
   );
-  return { ...idle(state), phase: 'acquiring' };
+  return { ...state, isGranting: true };
+}
+
+const acquire = (state: DutyState, ctx: DutyContext): DutyState =>
+  requestLease({ ...withCurrentTerm(idle(state), ctx), phase: 'acquiring' }, ctx);
+
+/** Binds the lock to a lease if the comparisons hold. */
+function lockTransaction(
+  seat: DutySeat,
+  leaseId: number,
+  compare: readonly Compare[],
+): Transaction {
+  const value = JSON.stringify({ peer: seat.mesh.self, leaseId });
+  const key = dutyKey(seat.definition.name);
+  return { compare, success: [{ type: 'put', key, value, lease: leaseId }] };
+}
+
+/** Moves the lock from the first lease to the second. Its create revision, and so the fence, stays the same. */
+function moveLock({ seat, fence, leases: [from, to] }: DutyState, ctx: DutyContext): void {
+  if (fence === undefined || from === undefined || to === undefined) return;
+  const isUnmoved: Compare = { target: 'lease', key: fence.key, is: '=', to: from.id };
+  ctx.run(
+    () => seat.store.transact(lockTransaction(seat, to.id, [fenceCompare(fence), isUnmoved])),
+    () => LOOK,
+  );
+}
+
+/** Releases the first lease once the lock is seen on the second. */
+function finishMove(state: DutyState, lockLease: number, ctx: DutyContext): DutyState {
+  const [from, to] = state.leases;
+  if (from === undefined || to?.id !== lockLease) return state;
+  revoke(state, from.id, ctx);
+  return holdWith(state, [to], ctx);
 }
 
 /** The lock is free, or may be. Takes it now, or later if peers with a better rank do not. */
@@ -133,7 +193,8 @@ function lookAtFree(state: DutyState, ctx: DutyContext): DutyState {
 function look(state: DutyState, ctx: DutyContext): DutyState {
   const lock = state.seat.store.view.get(dutyKey(state.seat.definition.name));
   if (state.phase === 'holding') {
-    if (lock?.createRevision === state.fence?.createRevision) return state;
+    const isOurs = lock !== undefined && lock.createRevision === state.fence?.createRevision;
+    if (isOurs) return finishMove(state, lock.lease, ctx);
     return look(giveUp(state, 'the lock was taken away', ctx), ctx);
   }
   if (state.phase !== 'idle') return state;
@@ -149,78 +210,85 @@ function look(state: DutyState, ctx: DutyContext): DutyState {
 }
 
 function granted(
-  state: DutyState,
-  message: Extract<DutyMessage, { type: 'granted' }>,
+  before: DutyState,
+  { outcome, askedAtMs }: Extract<DutyMessage, { type: 'granted' }>,
   ctx: DutyContext,
 ): DutyState {
-  if (!message.outcome.ok) return retry(state, ctx);
-  const lease = message.outcome.value;
-  if (state.phase !== 'acquiring') {
-    revoke(state, lease.id, ctx);
-    return state;
+  // A request of an earlier tenure may be answered late. The first answer counts.
+  if (!before.isGranting) {
+    if (outcome.ok) revoke(before, outcome.value.id, ctx);
+    return before;
   }
-  const { definition, store, mesh } = state.seat;
-  const key = dutyKey(definition.name);
-  const value = JSON.stringify({ peer: mesh.self, leaseId: lease.id });
+  const state = { ...before, isGranting: false };
+  if (!outcome.ok) return retry(state, ctx);
+  const { seat } = state;
+  const tenure = tenureOf(outcome.value, askedAtMs);
+  if (state.phase === 'holding') {
+    renewAfter(tenure.ttlMs * RENEW_PART, tenure.id, ctx);
+    const moving = holdWith(state, [...state.leases, tenure], ctx);
+    moveLock(moving, ctx);
+    return moving;
+  }
+  const isFree: Compare = { target: 'create', key: dutyKey(seat.definition.name), is: '=', to: 0 };
   ctx.run(
-    () =>
-      store.transact({
-        compare: [{ target: 'create', key, is: '=', to: 0 }],
-        success: [{ type: 'put', key, value, lease: lease.id }],
-      }),
-    (outcome) => ({ type: 'taken', isOurs: outcome.ok && outcome.value.succeeded }),
+    () => seat.store.transact(lockTransaction(seat, tenure.id, [isFree])),
+    (written) => ({ type: 'taken', isOurs: written.ok && written.value.succeeded }),
   );
-  const validUntilMs = message.askedAtMs + lease.ttlMs - SAFETY_MS;
-  return { ...state, tenure: { leaseId: lease.id, validUntilMs } };
+  return { ...state, leases: [tenure] };
 }
 
 function taken(state: DutyState, wasFree: boolean, ctx: DutyContext): DutyState {
-  const { seat, tenure } = state;
+  const { seat } = state;
+  const [tenure] = state.leases;
   if (state.phase !== 'acquiring' || tenure === undefined) return state;
   const key = dutyKey(seat.definition.name);
   const lock = seat.store.view.get(key);
-  const isOurs = wasFree && lock?.lease === tenure.leaseId;
+  const isOurs = wasFree && lock?.lease === tenure.id;
   const leftMs = tenure.validUntilMs - ctx.clock.monotonicMs();
   if (!isOurs || leftMs <= 0) return retry(giveUp(state, 'the lock was not taken', ctx), ctx);
   const fence = { key, createRevision: lock.createRevision };
   const work = seat.definition.spawn(ctx.spawn, fence);
-  ctx.after('renew', RENEW_EVERY_MS, { type: 'renew' });
+  renewAfter(tenure.ttlMs * RENEW_PART, tenure.id, ctx);
   ctx.after('expired', leftMs, { type: 'expired' });
   ctx.log.info('duty taken', { duty: seat.definition.name, fence: fence.createRevision });
   return { ...state, phase: 'holding', fence, work };
 }
 
-function renew(state: DutyState, ctx: DutyContext): DutyState {
-  const { tenure, seat } = state;
-  if (state.phase !== 'holding' || tenure === undefined) return state;
+function renew(before: DutyState, leaseId: number, ctx: DutyContext): DutyState {
+  const { seat, leases, isGranting } = before;
+  const lease = leases.find(({ id }) => id === leaseId);
+  if (lease === undefined) return before;
   const askedAtMs = ctx.clock.monotonicMs();
   ctx.run(
-    () => seat.store.keepLease(tenure.leaseId, RENEW_DEADLINE_MS),
-    (outcome) => ({ type: 'renewed', leaseId: tenure.leaseId, askedAtMs, outcome }),
+    () => seat.store.keepLease(leaseId, lease.ttlMs * RENEW_PART),
+    (outcome) => ({ type: 'renewed', leaseId, askedAtMs, outcome }),
   );
-  return state;
+  const state = withCurrentTerm(before, ctx);
+  const isChangeDue = leases.length === 1 && !isGranting && lease.ttlMs !== state.term.ttlMs;
+  // A leader of release 0.2.0 refuses the move. There, the term applies from the next acquisition.
+  const mayChange = isChangeDue && speaks(seat.store.view, 'duty-lease-change');
+  return mayChange ? requestLease(state, ctx) : state;
 }
 
 function renewed(
   state: DutyState,
-  message: Extract<DutyMessage, { type: 'renewed' }>,
+  { leaseId, askedAtMs, outcome }: Extract<DutyMessage, { type: 'renewed' }>,
   ctx: DutyContext,
 ): DutyState {
-  if (state.phase !== 'holding' || state.tenure?.leaseId !== message.leaseId) return state;
-  const { outcome } = message;
+  const index = state.leases.findIndex(({ id }) => id === leaseId);
+  if (index === -1) return state;
   if (!outcome.ok) {
     if (outcome.error.code === 'not-found') {
       return retry(giveUp(state, 'the lease has ended', ctx), ctx);
     }
-    ctx.after('renew', RETRY_MS, { type: 'renew' });
+    renewAfter(RETRY_MS, leaseId, ctx);
     return state;
   }
-  const validUntilMs = message.askedAtMs + outcome.value.ttlMs - SAFETY_MS;
-  const leftMs = validUntilMs - ctx.clock.monotonicMs();
-  if (leftMs <= 0) return retry(giveUp(state, 'renewed too late', ctx), ctx);
-  ctx.after('expired', leftMs, { type: 'expired' });
-  ctx.after('renew', RENEW_EVERY_MS, { type: 'renew' });
-  return { ...state, tenure: { ...state.tenure, validUntilMs } };
+  const tenure = tenureOf(outcome.value, askedAtMs);
+  renewAfter(tenure.ttlMs * RENEW_PART, leaseId, ctx);
+  // If a move is still under way, its write may have failed.
+  moveLock(state, ctx);
+  return holdWith(state, state.leases.with(index, tenure), ctx);
 }
 
 function retry(state: DutyState, ctx: DutyContext): DutyState {
@@ -247,6 +315,9 @@ export const dutyActor: Actor<DutyMessage, DutyState, DutySeat> = {
     return {
       seat,
       phase: 'idle',
+      leases: [],
+      isGranting: false,
+      term: INITIAL_TERM,
       standingIn: false,
       unsubscribe: () => {
         stopWatch();
@@ -270,7 +341,7 @@ export const dutyActor: Actor<DutyMessage, DutyState, DutySeat> = {
       case 'taken':
         return taken(state, message.isOurs, ctx);
       case 'renew':
-        return renew(state, ctx);
+        return renew(state, message.leaseId, ctx);
       case 'renewed':
         return renewed(state, message, ctx);
       case 'expired':

@@ -58,8 +58,8 @@ function writesPod({ objects, view }: ProposedWrites, uid: string): boolean {
 }
 
 /**
- * A peer may take a free duty for itself and release its own. The duties of a removed peer are released with its
- * removal.
+ * A peer may take a free duty for itself, move its own to another lease, and release it. The duties of a removed peer
+ * are released with its removal.
  */
 export const lockRule = (nodeOf: (peer: string) => string | undefined): RecordRule => ({
   prefix: DUTY_PREFIX,
@@ -69,7 +69,7 @@ export const lockRule = (nodeOf: (peer: string) => string | undefined): RecordRu
       return holder === undefined || holder === peer ? undefined : 'another peer holds it';
     }
     if (behalf === undefined) {
-      if (before !== undefined) return 'it is held already';
+      if (before !== undefined && holder !== peer) return 'it is held already';
       return parseHolder(value!)?.peer === peer ? undefined : 'a peer takes duties for itself only';
     }
     const isRemoval =

@@ -1,9 +1,36 @@
 // Finds disks that sync slowly: each write of the zone waits for those of a majority of its voters.
 
-import type { Check } from '../finding.ts';
+import type { Check, Finding } from '../finding.ts';
 
 /** Above the first value a zone feels slow; above the second, elections and leases suffer. */
 const [SLOW_MS, BAD_MS] = [25, 150];
+
+/** From this many slow writes in ten minutes, they are no accident. */
+const REPEATED_WRITES = 3;
+
+const REMEDY = 'put the data directory on an SSD that others do not keep busy';
+
+const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
+
+/** Reports what the Raft log has experienced, which a measurement at the time of the examination would miss. */
+export const slowWriteCheck: Check = ({ peers }) =>
+  peers.flatMap(({ name, slowDisk }): readonly Finding[] => {
+    if (slowDisk === undefined || slowDisk.recent === 0) return [];
+    const { hangingMs, recent, longestMs } = slowDisk;
+    const writes = recent === 1 ? 'a slow write' : `${recent} slow writes`;
+    return [
+      {
+        check: 'slow writes',
+        severity: hangingMs > 0 || recent >= REPEATED_WRITES ? 'fault' : 'note',
+        peers: [name],
+        sentence:
+          hangingMs > 0
+            ? `the disk of ${name} hangs: a write to the Raft log has waited for ${seconds(hangingMs)}`
+            : `the disk of ${name} had ${writes} to the Raft log in the last ten minutes, of up to ${seconds(longestMs)}`,
+        remedy: `look for I/O errors in its kernel log, and ${REMEDY}`,
+      },
+    ];
+  });
 
 export const diskCheck: Check = ({ peers }) =>
   peers.flatMap(({ name, machine }) => {
@@ -15,7 +42,7 @@ export const diskCheck: Check = ({ peers }) =>
         severity: syncMs < BAD_MS ? 'note' : 'fault',
         peers: [name],
         sentence: `the disk of ${name} needs ${Math.round(syncMs)} ms for a small write that lasts`,
-        remedy: 'put the data directory on an SSD that others do not keep busy',
+        remedy: REMEDY,
       },
     ];
   });

@@ -43,6 +43,22 @@ export function replicaMetrics(self: string, status: StoreStatus): readonly Metr
       staleMs / 1_000,
     ),
     gauge('full_disks', 'Replicas without room, as known here.', status.fullDisks?.length ?? 0),
+    gauge(
+      'lag_seconds',
+      'Length of recurring stalls that timeouts and duty leases allow for.',
+      (status.lagMs ?? 0) / 1_000,
+    ),
+    gauge(
+      'hanging_write_seconds',
+      'Age of a write to the Raft log that has not completed; 0 below one second.',
+      (status.slowDisk?.hangingMs ?? 0) / 1_000,
+    ),
+    single(
+      'counter',
+      'skein_raft_slow_writes_total',
+      'Writes to the Raft log that took a second or more.',
+      status.slowDisk?.total ?? 0,
+    ),
     {
       name: 'skein_raft_replicas',
       help: 'Replicas of the zone.',

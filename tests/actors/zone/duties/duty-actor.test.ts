@@ -8,8 +8,9 @@ import {
   parseHolder,
   workName,
 } from '../../../../actors/zone/duties/duty.ts';
-import { DUTY_LEASE_MS } from '../../../../actors/zone/duties/duty-actor.ts';
+import { DUTY_LEASE_MS } from '../../../../actors/zone/duties/lease-term.ts';
 import { rendezvousOrder } from '../../../../actors/zone/duties/placement.ts';
+import { levelWith, raiseLevel } from '../../../../consensus/index.ts';
 import type { Actor } from '../../../../runtime/index.ts';
 import type { Zone, ZonePeer } from './zone.ts';
 import { createZone } from './zone.ts';
@@ -224,5 +225,61 @@ describe('duties/duty-actor', () => {
     zone.setMember(ORDER[0]!, 'left');
     await zone.until('the next holds it', () => [...working][0]?.peer === ORDER[1], 100);
     assert.equal(working.size, 1);
+  });
+});
+
+describe('a duty in a zone that lags', () => {
+  async function laggingScene(level: number): Promise<Scene> {
+    const scene = createScene();
+    const { memory } = scene.zone;
+    await memory.transact(raiseLevel(memory.view, level));
+    await scene.zone.run(500);
+    memory.setStatus({ lagMs: 1_000 });
+    return scene;
+  }
+  const lockOf = ({ memory }: Zone) => memory.view.get(dutyKey('test'))!;
+  const MOVES = levelWith('duty-lease-change');
+
+  it('moves to a longer lease without interrupting its work, and outlasts a gap of 15 s', async () => {
+    const { zone, working, peer } = await laggingScene(MOVES);
+    const [before, work] = [lockOf(zone), [...working]];
+    await zone.until('moved', () => lockOf(zone).lease !== before.lease);
+    await zone.run(100);
+    peer(ORDER[0]!).cut(true);
+    await zone.run(15_000);
+    assert.equal(lockOf(zone).createRevision, before.createRevision);
+    assert.ok(working.has(work[0]!));
+  });
+
+  it('has one worker at most, at whichever step of a move its holder is cut off', async () => {
+    for (const isShortening of [false, true]) {
+      for (let stepMs = 0; stepMs < 10; stepMs++) {
+        const { zone, working, workers, peer } = await laggingScene(MOVES);
+        const holder = peer(ORDER[0]!);
+        if (isShortening) {
+          await zone.run(10_000);
+          zone.memory.setStatus({ lagMs: 0 });
+        }
+        const { grantLease } = holder.store;
+        Object.assign(holder.store, {
+          grantLease: (ttlMs: number) => {
+            zone.simulation.schedule(stepMs, () => holder.cut(true));
+            return grantLease(ttlMs);
+          },
+        });
+        const isTakenOver = (): boolean => {
+          assert.ok(working.size <= 1, `cut after ${stepMs} ms`);
+          return workers().includes(ORDER[1]!);
+        };
+        await zone.until('taken over', isTakenOver, 700_000);
+      }
+    }
+  });
+
+  it('keeps its lease while a leader of release 0.2.0 could refuse the move', async () => {
+    const { zone } = await laggingScene(MOVES - 1);
+    const before = lockOf(zone);
+    await zone.run(30_000);
+    assert.deepEqual(lockOf(zone), before);
   });
 });

@@ -1,0 +1,28 @@
+// Chooses the term of a duty's lease by the lag of the zone. Pure.
+
+/** The term without lag. A holder that cannot reach a quorum stops within the term of its lease. */
+export const DUTY_LEASE_MS = 5_000;
+
+/** Longest first. There are few, because each change writes to the Raft log. A renewal can meet many stalls in a row. */
+const LONG_TERMS = [
+  { fromLagMs: 2_000, ttlMs: 60_000 },
+  { fromLagMs: 600, ttlMs: 30_000 },
+] as const;
+
+/** A long term is kept for this time after it was last needed. */
+const SHORTEN_AFTER_MS = 600_000;
+
+export interface LeaseTerm {
+  readonly ttlMs: number;
+  /** When the lag last required this term, by the monotonic clock. */
+  readonly neededAtMs: number;
+}
+
+export const INITIAL_TERM: LeaseTerm = { ttlMs: DUTY_LEASE_MS, neededAtMs: 0 };
+
+/** A term grows at once and shrinks late. */
+export function nextLeaseTerm(term: LeaseTerm, lagMs: number, nowMs: number): LeaseTerm {
+  const ttlMs = LONG_TERMS.find(({ fromLagMs }) => lagMs >= fromLagMs)?.ttlMs ?? DUTY_LEASE_MS;
+  const isKept = ttlMs < term.ttlMs && nowMs - term.neededAtMs < SHORTEN_AFTER_MS;
+  return isKept ? term : { ttlMs, neededAtMs: nowMs };
+}
