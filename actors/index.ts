@@ -9,6 +9,7 @@ export {
   readBackupLabel,
   sealVolume,
 } from './peer/backup/backup-on-disk.ts';
+export { protectPeer } from './objects/processes/peer-protection.ts';
 export { hostPeer } from './peer/host/host.ts';
 export { inspectMachine } from './peer/host/host-inspection.ts';
 export { findEngine } from './peer/host/host-drivers.ts';

@@ -14,6 +14,7 @@ export async function outliveStrayErrors(log: Logger): Promise<void> {
 /** Starts a peer in this process. Rejects with a SkeinError whose message is meant for the user. */
 export async function hostPeer(options: HostOptions): Promise<HostedPeer> {
   const actors = await import('../actors/index.ts');
+  actors.protectPeer();
   return actors.hostPeer(options);
 }
 

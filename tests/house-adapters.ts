@@ -47,6 +47,8 @@ export const adapters: readonly string[] = [
   'actors/admission/webhooks/url-client.ts',
   // HTTPS and WebSockets.
   'actors/api/http/',
+  // The priority of the peer's process and of its children.
+  'actors/objects/processes/',
   // Pods as processes of this machine, and the keepers that outlive a peer.
   'actors/node/containers/keeper/',
   'actors/node/containers/process/',
@@ -89,6 +91,7 @@ export const adapters: readonly string[] = [
   'actors/node/containers/streams/dial-datagrams.ts',
   'actors/node/containers/streams/local-pod-streams.ts',
   'actors/node/containers/streams/log-reader.ts',
+  'actors/node/containers/node-status/memory-cgroups.ts',
   'actors/node/containers/node-status/node-capacity.ts',
   'actors/node/containers/node-status/node-machine-state.ts',
   'actors/node/containers/pod/node-prober.ts',

@@ -450,6 +450,9 @@ const faults: Readonly<Record<string, Faults | string>> = {
   'actors/node/containers/manifest/local-pod-files.ts': machine,
   'actors/node/containers/streams/local-pod-streams.ts': connections,
   'actors/node/containers/streams/log-reader.ts': 'actors/node/containers/log-reader.test.ts',
+  'actors/objects/processes/': 'actors/objects/peer-protection.test.ts',
+  'actors/node/containers/node-status/memory-cgroups.ts':
+    'actors/node/containers/memory-reservation.test.ts',
   'actors/node/containers/node-status/node-capacity.ts': 'nothing of the outside fails here',
   'actors/node/containers/node-status/node-machine-state.ts':
     'who asks is an actor that asks again',

@@ -54,6 +54,7 @@ import type { AcmeClient } from '../zone/ingress/acme/acme-client.ts';
 import type { BackupWork } from '../zone/backup/backup-actor.ts';
 import type { OpenedParts, PeerParts } from './peer-parts.ts';
 import type { ProbeMachine } from './probe/probe-machine.ts';
+import type { MemoryBudget } from '../node/containers/node-status/memory-reservation.ts';
 
 export interface PeerPorts {
   readonly clock: Clock;
@@ -118,6 +119,8 @@ export interface MachinePorts {
   readonly measureLoad: () => Load;
   readonly measureProcess: ExpositionOptions['measureProcess'];
   readonly createReader: (driver: ContainerDriver) => ReadMachineState;
+  /** Limits the memory of all pods together; absent where pods have no cgroup. */
+  readonly enforceMemory?: (budget: MemoryBudget) => Promise<void>;
   /** The machine's data for the doctor. `driver` is the name of the driver, undefined at a witness. */
   readonly survey: (driver: string | undefined) => Promise<MachineSurvey>;
   /** What an hour of this machine costs now; absent where no file says it. */

@@ -17,6 +17,7 @@ import { fenceActor } from '../node/containers/fencing/fence-actor.ts';
 import { createFencedDriver } from '../node/containers/fencing/fenced-driver.ts';
 import { createPodStreams } from '../node/containers/streams/mesh-pod-streams.ts';
 import { nodeStatusActor } from '../node/containers/node-status/node-status-actor.ts';
+import { reservationActor } from '../node/containers/node-status/reservation-actor.ts';
 import { pressureActor } from '../node/containers/pressure/pressure-actor.ts';
 import { keepNode, takePlace } from '../node/containers/node-status/node-registration.ts';
 import type { RegistrationOptions } from '../node/containers/node-status/node-registration.ts';
@@ -309,6 +310,8 @@ export function spawnWork(
     },
     supervision,
   );
+  const reservation = { name: node, store, objects, machine: ports.machine };
+  system.spawn('reservation', reservationActor, reservation, supervision);
   serveVolumes(parts, work, ports);
   spawnKeptImages(parts, work);
   spawnArchive(node, parts, work);

@@ -105,7 +105,7 @@ export async function purge(
   const peers = [...new Set([...own, ...(await peersOnMachine(scope))])];
   if (readUnit() !== undefined) await systemctl('disable', '--now', UNIT);
   await removePeerWork(peers, scope);
-  // Such as a proxy that still has open connections.
+  // Earlier releases left their proxies in the service's cgroup.
   await systemctl('kill', '--signal=KILL', UNIT).catch(() => undefined);
   await removeVolumes(own, scope);
   await removeEngineImages(scope, record.packages.includes(ENGINE_PACKAGE.name));

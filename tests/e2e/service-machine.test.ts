@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { getPriority } from 'node:os';
 import { UNIT_FILE } from '../../cli/service/systemd.ts';
 import { skipBecause } from '../skip-because.ts';
 import { run } from './cluster.ts';
@@ -60,11 +61,18 @@ describe('a machine with the service', function () {
     assert.equal(node.trim(), 'rack-1');
   });
 
+  it('protects the peer in a cgroup beside those of pods', async () => {
+    const pid = await mainPid();
+    assert.match(readFileSync(`/proc/${pid}/cgroup`, 'latin1'), /:\/skein\.service$/m);
+    assert.equal(getPriority(Number(pid)), -5);
+  });
+
   // As in every manifest, `$$` stands for one `$`.
   it('keeps pods while the peer restarts, whoever ends it', async () => {
     const sleep = ['sh', '-c', 'echo $$$$; exec sleep 3600'];
     await done('run', 'a', '--image=none', '--command', '--', ...sleep);
     const pid = await podPid();
+    assert.equal(getPriority(pid), 0);
     const killed = ['kill', '--signal=KILL', '--kill-whom=main', 'skein'];
     for (const words of [['restart', 'skein'], killed]) {
       const before = await mainPid();

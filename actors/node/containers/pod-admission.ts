@@ -34,7 +34,9 @@ export function refusalOf({ pod, others, node, isPromised }: Newcomer): Ending['
       others().flatMap(({ spec }) => hostPortsOf(spec)),
     );
   const lacks = (): readonly string[] => {
-    if (isPromised || node === undefined) return [];
+    // A pod that has started here was admitted then. The peer's reservation may have grown since.
+    const hasStarted = pod.status?.startTime !== undefined;
+    if (isPromised || hasStarted || node === undefined) return [];
     const held = others().map((other) => [other.metadata?.uid ?? '', podRequests(other)] as const);
     return lackOfRoom(node, Object.fromEntries(held), [podRequests(pod)]);
   };

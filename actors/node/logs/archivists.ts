@@ -11,6 +11,7 @@ import { packageProgram, SkeinError } from '../../../runtime/index.ts';
 import { jsonLines } from '../../objects/logs/json-lines.ts';
 import { isTaskEnd } from './archive-tasks.ts';
 import type { ArchiveTask } from './archive-tasks.ts';
+import { spawnUnprotected } from '../../objects/processes/peer-protection.ts';
 
 const PROGRAM = 'dist/program/archivist.js';
 const IDLE_MS = 60_000;
@@ -43,10 +44,12 @@ export function createArchivists(limit: number, isInBackground: boolean): Archiv
     program.child.kill('SIGKILL');
   };
   const start = (): Program => {
-    const child = spawn(process.execPath, [packageProgram(PROGRAM)], {
-      stdio: ['pipe', 'pipe', 'ignore'],
-      env: { PATH: process.env['PATH'], NODE_OPTIONS: OPTIONS },
-    });
+    const child = spawnUnprotected(() =>
+      spawn(process.execPath, [packageProgram(PROGRAM)], {
+        stdio: ['pipe', 'pipe', 'ignore'],
+        env: { PATH: process.env['PATH'], NODE_OPTIONS: OPTIONS },
+      }),
+    );
     // Its end shows in its answers.
     child.on('error', () => undefined);
     child.stdin.on('error', () => undefined);

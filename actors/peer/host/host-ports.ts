@@ -9,6 +9,7 @@ import {
 } from '../../../mesh/index.ts';
 import { createImmediateDispatcher } from '../../../runtime/index.ts';
 import { createLoadMeter } from '../../node/containers/node-status/node-capacity.ts';
+import { enforceMemoryBudget } from '../../node/containers/node-status/memory-cgroups.ts';
 import { createMachineStateReader } from '../../node/containers/node-status/node-machine-state.ts';
 import { createLocalPodFiles } from '../../node/containers/manifest/local-pod-files.ts';
 import { createNodeIscsiDisks } from '../../node/containers/volumes/disk/node-iscsi-disks.ts';
@@ -118,6 +119,7 @@ export function machinePorts({
       measureLoad: createLoadMeter(),
       measureProcess,
       createReader: ({ images }) => createMachineStateReader(dataDirectory, images),
+      enforceMemory: enforceMemoryBudget,
       survey: (driver) => surveyWithEngine(driver, options, drivers),
       ...(priceFile !== undefined && { readPrice: () => readPrice(priceFile) }),
     },

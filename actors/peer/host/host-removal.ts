@@ -9,7 +9,8 @@ import { createEngineNetwork } from '../../node/containers/cri/engine-network.ts
 import { podOwners, removeImages } from '../../node/containers/cri/engine-contents.ts';
 import { USUAL_SOCKETS } from '../../node/containers/cri/usual-sockets.ts';
 import { removeLeftPods } from '../../node/containers/found-pods.ts';
-import { removeGroup } from '../../node/containers/keeper/control-group.ts';
+import { killGroup, removeGroup } from '../../node/containers/keeper/control-group.ts';
+import { HELPERS_CGROUP } from '../../objects/processes/peer-protection.ts';
 import { PODS_CGROUP } from '../../node/containers/manifest/pod-cgroup.ts';
 import { connectedDisks } from '../../node/containers/volumes/disk/iscsi-sessions.ts';
 import { mountsBelow, unmountBelow } from '../../node/containers/volumes/disk/mount-table.ts';
@@ -96,9 +97,12 @@ export async function removePeerWork(peers: readonly string[], scope: RemovalSco
     await removeDirectory(join(RUNTIME_ROOT, peer));
     await removeDirectory(podWorkDirectory(peer, places.pods));
   }
+  // Such as a proxy that still has open connections.
+  killGroup(HELPERS_CGROUP);
   removeGroup(PODS_CGROUP);
   for (const socket of engines.keys()) await createEngineNetwork(socket).remove();
   await removeNetwork();
+  removeGroup(HELPERS_CGROUP);
 }
 
 async function removeNetwork(): Promise<void> {

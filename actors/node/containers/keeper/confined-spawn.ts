@@ -2,12 +2,12 @@
 
 import { spawn } from 'node:child_process';
 import type { ChildProcess, SpawnOptions } from 'node:child_process';
-import { accessSync, constants, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { accessSync, constants, statSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { withScore } from '../../../objects/processes/oom-score.ts';
 import { inGroup, makeGroup } from './control-group.ts';
 import type { ProcessConfig, ProcessRights } from './keeper-protocol.ts';
 
-const SCORE_FILE = '/proc/self/oom_score_adj';
 /** A program of util-linux that can set what Node's spawn cannot. */
 const SETPRIV = '/usr/bin/setpriv';
 
@@ -79,34 +79,4 @@ function assertRunnable(program: string, searched: string, directory: string): v
     }
   }
   throw Object.assign(new Error(`${program} is not there`), { code: 'ENOENT' });
-}
-
-/** A child inherits the OOM score of its parent, so this process changes its own for a moment. */
-function withScore<T>(score: number, act: () => T): T {
-  const own = readFileSync(SCORE_FILE, 'latin1').trim();
-  const isSet = trySetScore(String(score));
-  try {
-    return act();
-  } finally {
-    if (isSet) trySetScore(own);
-  }
-}
-
-function trySetScore(score: string): boolean {
-  try {
-    writeFileSync(SCORE_FILE, score);
-    return true;
-  } catch {
-    // Lowering the score needs CAP_SYS_RESOURCE; the peer has already reported that it is missing.
-    return false;
-  }
-}
-
-/** Whether this process may lower its OOM score. */
-export function mayLowerScore(): boolean {
-  const own = Number(readFileSync(SCORE_FILE, 'latin1'));
-  if (own <= -1_000) return true;
-  const isSet = trySetScore(String(own - 1));
-  if (isSet) trySetScore(String(own));
-  return isSet;
 }

@@ -124,6 +124,15 @@ export function enterGroup(path: string, pid: number): void {
   }
 }
 
+/** Sends SIGKILL to all processes in a group, if it exists. */
+export function killGroup(path: string): void {
+  tryTo(() => {
+    const pids = readFileSync(join(memoryTree(), path, 'cgroup.procs'), 'latin1').split('\n');
+    // A process of another pid namespace is listed as 0.
+    for (const pid of pids.map(Number)) if (pid > 0) tryTo(() => process.kill(pid, 'SIGKILL'));
+  });
+}
+
 /** The directory of this process's own group in a hierarchy; the root in a container that sees only its own part. */
 function ownGroupIn(tree: string): string {
   const controller = tree === ROOT ? '' : tree.slice(ROOT.length + 1);

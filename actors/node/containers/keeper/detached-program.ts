@@ -6,6 +6,7 @@ import { closeSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
+import { KEEPER_SCORE, spawnUnprotected } from '../../../objects/processes/peer-protection.ts';
 
 /**
  * These options of Node keep the program's own memory near 7 MB. They are in its environment, because a single
@@ -37,12 +38,16 @@ export async function launchDetached(plan: DetachedProgram): Promise<Result<void
 function start({ what, program, words, directory }: DetachedProgram): ChildProcess {
   const errors = openSync(join(directory, `${what}.err`), 'a', 0o600);
   try {
-    return spawn(process.execPath, [program, ...words], {
-      cwd: directory,
-      detached: true,
-      stdio: ['ignore', 'pipe', errors],
-      env: { PATH: process.env['PATH'], NODE_OPTIONS: SMALL, UV_THREADPOOL_SIZE: '1' },
-    });
+    return spawnUnprotected(
+      () =>
+        spawn(process.execPath, [program, ...words], {
+          cwd: directory,
+          detached: true,
+          stdio: ['ignore', 'pipe', errors],
+          env: { PATH: process.env['PATH'], NODE_OPTIONS: SMALL, UV_THREADPOOL_SIZE: '1' },
+        }),
+      KEEPER_SCORE,
+    );
   } finally {
     closeSync(errors);
   }

@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { availableParallelism, cpus, freemem, totalmem } from 'node:os';
 import { existsSync, readdirSync, readFileSync, statfsSync } from 'node:fs';
 import { bytesQuantity } from '../../../kinds/values/quantity.ts';
+import { BASE_RESERVATION_BYTES } from './memory-reservation.ts';
 import type { Amounts } from './node-object.ts';
 import type { Signal } from '../pressure/signals.ts';
 import { keptFree } from '../pressure/thresholds.ts';
@@ -11,7 +12,7 @@ import { keptFree } from '../pressure/thresholds.ts';
 /** Quantities in the same form as in a Node's status. */
 export interface NodeCapacity {
   readonly capacity: Amounts;
-  /** The capacity, minus what the machine and this peer need and what must stay free. */
+  /** The capacity, minus what the machine and this peer need and what must stay free, while the state is small. */
   readonly allocatable: Amounts;
 }
 
@@ -24,9 +25,8 @@ export interface MachineLoad {
 /** The same limit as in Kubernetes. */
 export const PODS_LIMIT = 110;
 
-/** Reserved for the peer and the machine's own daemons; at most a tenth of a small machine. */
+/** Reserved for the peer and the machine's own daemons, like the base of memory; at most a tenth of a small machine. */
 const RESERVED_CPU_MILLIS = 100;
-const RESERVED_MEMORY_BYTES = 256 * 1024 * 1024;
 
 /** `directory` is on the disk that pods write to. */
 export function readNodeCapacity(directory: string): NodeCapacity {
@@ -35,7 +35,7 @@ export function readNodeCapacity(directory: string): NodeCapacity {
   const { blocks, bsize } = statfsSync(directory);
   const diskBytes = blocks * bsize;
   const cpuMillis = cpuCount * 1_000 - Math.min(RESERVED_CPU_MILLIS, cpuCount * 100);
-  const ownBytes = Math.min(RESERVED_MEMORY_BYTES, memoryBytes / 10);
+  const ownBytes = Math.min(BASE_RESERVATION_BYTES, memoryBytes / 10);
   const pages = hugePages();
   const pageBytes = Object.values(pages).reduce((sum, bytes) => sum + bytes, 0);
   const hugepages = Object.fromEntries(

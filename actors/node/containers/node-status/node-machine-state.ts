@@ -6,6 +6,7 @@ import { totalmem } from 'node:os';
 import type { DiskState, MachineState, ReadMachineState } from '../../../objects/machine-state.ts';
 import type { ImageStore } from '../../../objects/images/image-store.ts';
 import { ownMemoryInUse } from '../keeper/control-group.ts';
+import { podsMemoryLeft } from './memory-cgroups.ts';
 import { availableMemory, cpuTimes, memoryLimit } from './node-capacity.ts';
 
 /** Without /proc the limit for processes is unknown, so it is set high enough to never matter. */
@@ -36,10 +37,10 @@ export function createMachineStateReader(
   };
 }
 
-/** The memory that is left on the machine, or below the limit of this peer's cgroup. */
+/** The memory that is left on the machine, and below the limits of the pods' cgroup and this peer's. */
 function memoryLeft(): number {
   const limit = memoryLimit();
-  const left = availableMemory();
+  const left = Math.max(0, Math.min(availableMemory(), podsMemoryLeft()));
   return limit < totalmem() ? Math.max(0, Math.min(left, limit - ownMemoryInUse())) : left;
 }
 

@@ -5,6 +5,7 @@ import type { Clock, Logger, Random } from '../../../../runtime/index.ts';
 import { randomUuid, wait } from '../../../../runtime/index.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import type { Objects } from '../../../objects/objects.ts';
+import { allocatableMemory } from './memory-reservation.ts';
 import { LOOPBACK_RANGE_KEY, nodeObject } from './node-object.ts';
 import type { NodeSelf } from './node-object.ts';
 import { freePodRange, nodeAddressIn, podRangeKey } from './pod-range.ts';
@@ -123,7 +124,14 @@ export async function registerNode(options: RegistrationOptions, self: NodeSelf)
     const current = await store.barrier(BARRIER_MS);
     if (current.ok) {
       const existing = objects.view.get('Node', '', self.name);
-      const node = nodeObject(self, existing, clock.wallMs());
+      const { stateBytes = 0 } = store.status();
+      const memory = allocatableMemory(
+        self.machine,
+        stateBytes,
+        existing?.status?.allocatable?.['memory'],
+      );
+      const machine = { ...self.machine, allocatable: { ...self.machine.allocatable, memory } };
+      const node = nodeObject({ ...self, machine }, existing, clock.wallMs());
       const created = {
         ...node,
         metadata: {

@@ -3,7 +3,7 @@
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Logger, Result } from '../../../../runtime/index.ts';
 import type { ContainerConfig, ContainerResources } from '../driver/container-config.ts';
-import { mayLowerScore } from '../keeper/confined-spawn.ts';
+import { mayLowerScore } from '../../../objects/processes/oom-score.ts';
 import { claimGroup, hasGroup, makeGroup, weighGroup } from '../keeper/control-group.ts';
 import { PODS_CGROUP } from '../manifest/pod-cgroup.ts';
 import type { KeptPod, Confinement } from './kept-pod.ts';

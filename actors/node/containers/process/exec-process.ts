@@ -9,6 +9,7 @@ import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.
 import type { Result } from '../../../../runtime/index.ts';
 import type { ExecOptions, ExecSession } from '../../../objects/pod-streams.ts';
 import { enterGroup } from '../keeper/control-group.ts';
+import { spawnUnprotected } from '../../../objects/processes/peer-protection.ts';
 import { kill } from '../keeper/stray-processes.ts';
 import type { ProcessConfig } from '../keeper/keeper-protocol.ts';
 import {
@@ -59,13 +60,17 @@ export function execProcess(
   const [program, ...rest] = own;
   let child: ChildProcessWithoutNullStreams;
   try {
-    child = spawn(program!, rest, {
-      cwd,
-      env: { ...config.environment, ...variables, ...(options.tty ? { TERM: 'xterm' } : {}) },
-      detached: true,
-      stdio: ['pipe', 'pipe', 'pipe'],
-      ...(config.rights?.user ?? user),
-    });
+    child = spawnUnprotected(
+      () =>
+        spawn(program!, rest, {
+          cwd,
+          env: { ...config.environment, ...variables, ...(options.tty ? { TERM: 'xterm' } : {}) },
+          detached: true,
+          stdio: ['pipe', 'pipe', 'pipe'],
+          ...(config.rights?.user ?? user),
+        }),
+      config.oomScoreAdjust,
+    );
   } catch (error) {
     // Some arguments cannot be passed to any program, such as those with a NUL character.
     const why = `exec: ${asSkeinError(error).message}`;

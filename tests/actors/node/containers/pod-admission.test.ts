@@ -31,6 +31,11 @@ describe('a node', () => {
     assert.equal(reasonFor(podOf('a', '501m'), [other], true), undefined);
   });
 
+  it('takes back a pod that has started there, although less is allocatable now', () => {
+    const started = { ...podOf('a', '501m'), status: { startTime: '2026-01-01T00:00:00Z' } };
+    assert.equal(reasonFor(started, [podOf('other', '1500m')]), undefined);
+  });
+
   it('refuses any pod whose port another has, on that address or on all', () => {
     const taken = podOf('other', '0', 8080, '10.0.0.1');
     for (const [hostIP, reason] of [

@@ -9,6 +9,7 @@ import type { Result } from '../../../../../runtime/index.ts';
 import { refusedAt } from '../proxy-files.ts';
 import type { ProxyUser } from '../proxy-files.ts';
 import { certificateMark } from '../proxy-site.ts';
+import { spawnUnprotected } from '../../../../objects/processes/peer-protection.ts';
 
 /** Services of the system often have a short PATH. */
 const MORE_PLACES = ['/usr/sbin', '/usr/local/sbin', '/usr/local/bin', '/opt/homebrew/bin'];
@@ -130,12 +131,14 @@ function run(
   words: readonly string[],
 ): Promise<{ readonly code: number; readonly said: string }> {
   return new Promise((settle) => {
-    const child = spawn(program, words, {
-      cwd: directory,
-      detached: true,
-      stdio: ['ignore', 'ignore', 'pipe'],
-      env: { PATH: process.env['PATH'] },
-    });
+    const child = spawnUnprotected(() =>
+      spawn(program, words, {
+        cwd: directory,
+        detached: true,
+        stdio: ['ignore', 'ignore', 'pipe'],
+        env: { PATH: process.env['PATH'] },
+      }),
+    );
     let said = '';
     child.stderr?.setEncoding('utf8').on('data', (chunk: string) => (said += chunk));
     child.on('error', ({ message }) => settle({ code: 1, said: message }));
