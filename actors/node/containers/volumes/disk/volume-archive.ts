@@ -5,6 +5,7 @@ import { PassThrough } from 'node:stream';
 import type { Readable } from 'node:stream';
 import { failed, ok, SkeinError } from '../../../../../runtime/index.ts';
 import type { Result } from '../../../../../runtime/index.ts';
+import { spawnUnprotected } from '../../../../objects/processes/peer-protection.ts';
 
 const COMPLAINT_LIMIT = 4_096;
 /** Whoever fills a volume and says nothing for so long has gone. */
@@ -25,7 +26,9 @@ const tellsOfChanges = (complaint: string): boolean =>
 
 const startTar = (words: readonly string[]) => {
   const env = { ...process.env, LC_ALL: 'C' };
-  const child = spawn('tar', words, { detached: true, stdio: ['pipe', 'pipe', 'pipe'], env });
+  const child = spawnUnprotected(() =>
+    spawn('tar', words, { detached: true, stdio: ['pipe', 'pipe', 'pipe'], env }),
+  );
   let complaint = '';
   child.stderr.on('data', (chunk: Buffer) => {
     complaint = (complaint + chunk.toString()).slice(0, COMPLAINT_LIMIT);
