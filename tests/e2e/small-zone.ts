@@ -100,7 +100,8 @@ export function createSmallZone(
   const wordsOf = (name: string, place: PeerPlace, words: readonly string[]): readonly string[] => {
     const all = [...place.words, ...words];
     const hasDriver = all.some((word) => /^--(witness|driver)\b/.test(word));
-    const own = [`--name=${name}`, `--data=${join(path, name)}`];
+    const own = [`--data=${join(path, name)}`];
+    if (!all.some((word) => word.startsWith('--name='))) own.push(`--name=${name}`);
     if (!programs.has(name)) own.push('--stop-pods');
     return [...own, ...(hasDriver ? [] : ['--driver=process']), ...all];
   };

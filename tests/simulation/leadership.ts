@@ -1,5 +1,6 @@
 // Watches who leads and who holds which duty while a simulation runs: one leader a term, one holder soon.
 
+import { COPIES_DUTY } from '../../actors/objects/storage/copy-decisions.ts';
 import type { Peer } from '../../actors/peer/peer.ts';
 import type { StoreStatus } from '../../consensus/index.ts';
 import type { Cluster, Life, Member } from './cluster.ts';
@@ -15,7 +16,9 @@ export interface Leadership {
  * The leader ends the duties of a peer that it holds dead; one that only was cut off works on behind its fence
  * until its lease runs out: for this long at most, drift and latency included, ms.
  */
-const overlapMs = 6_000;
+const usualOverlapMs = 6_000;
+/** Leases grow once a peer has reported lag. */
+const laggingOverlapMs = 61_000;
 
 interface Tenure {
   readonly member: Member;
@@ -42,7 +45,10 @@ export function watchLeadership(cluster: Cluster, wrong: (what: string) => void)
   const isWorking = ({ member, life }: Tenure): boolean =>
     member.life === life && life.host.status() === 'running';
 
-  cluster.onLine((member, _level, message, { duty, fence }) => {
+  let hasLagged = false;
+  cluster.onLine((member, _level, message, { duty, fence, lagMs }) => {
+    hasLagged ||= lagMs !== undefined;
+    const overlapMs = hasLagged ? laggingOverlapMs : usualOverlapMs;
     if (typeof duty !== 'string' || member.life === undefined) return;
     const held = (tenures.get(duty) ?? []).filter((each) => each.life === each.member.life);
     tenures.set(duty, held);
@@ -68,5 +74,7 @@ export function watchLeadership(cluster: Cluster, wrong: (what: string) => void)
     });
   });
 
-  return { duties: () => new Set(tenures.keys()), terms: () => leaders.size };
+  // Without replicated volumes, a peer that has restarted sees no need for this duty.
+  const duties = () => new Set([...tenures.keys()].filter((duty) => duty !== COPIES_DUTY));
+  return { duties, terms: () => leaders.size };
 }

@@ -37,7 +37,7 @@ if (values.charter) {
   const isRight = runCharterSeeds({ seed: Number(seed), seeds: Number(seeds), without });
   process.exitCode = isRight ? 0 : 1;
 } else if (values.seed === undefined) {
-  console.error(`usage: npm run simulate -- --seed N [--peers N] [--witnesses N] [--minutes M] [--verbose]
+  console.error(`usage: npm run simulate -- --seed N [--count N] [--peers N] [--witnesses N] [--minutes M] [--verbose]
        [--faults ${faultKinds.join(',')}]
    or: npm run simulate -- --mesh --seed N [--peers N] [--wan] [--scenario NAME,NAME] [--verbose]
    or: npm run simulate -- --zones 3 --seed N [--count N] [--peers N] [--minutes M] [--verbose]
@@ -64,17 +64,20 @@ if (values.charter) {
   const isRight = await runZoneSeeds({ seed, count: Number(count), faults: named, isVerbose });
   process.exitCode = isRight ? 0 : 1;
 } else {
-  const report = await runScenario({
-    seed: values.seed,
-    peers: Number(values.peers),
-    witnesses: Number(values.witnesses),
-    minutes: Number(values.minutes),
-    ...(named === undefined
-      ? {}
-      : { faults: faultKinds.filter((k: FaultKind) => named.includes(k)) }),
-  });
-  if (values.verbose) console.log(formatLines(report.lines));
-  else if (report.wrongs.length > 0) console.log(formatLines(report.lines.slice(-60)));
-  console.log(formatReport(report));
-  process.exitCode = report.wrongs.length === 0 ? 0 : 1;
+  const count = Number(values.count);
+  for (let at = 0; at < count; at++) {
+    const report = await runScenario({
+      seed: count === 1 ? values.seed : Number(values.seed) + at,
+      peers: Number(values.peers),
+      witnesses: Number(values.witnesses),
+      minutes: Number(values.minutes),
+      ...(named === undefined
+        ? {}
+        : { faults: faultKinds.filter((k: FaultKind) => named.includes(k)) }),
+    });
+    if (values.verbose) console.log(formatLines(report.lines));
+    else if (report.wrongs.length > 0) console.log(formatLines(report.lines.slice(-60)));
+    console.log(formatReport(report));
+    if (report.wrongs.length > 0) process.exitCode = 1;
+  }
 }

@@ -4,6 +4,7 @@
 
 import { shuffled } from '../../runtime/index.ts';
 import type { LogLine } from '../../runtime/index.ts';
+import { leaseKeys } from '../../actors/kinds/pod/single-writer.ts';
 import { call } from './api-client.ts';
 import type { ApiAnswer, ApiCall } from './api-client.ts';
 import {
@@ -244,10 +245,21 @@ async function settle(
   judgeStates(cluster, workload, judge.wrong);
   judgeStarts(cluster, judge.wrong);
   if (!isConverged) return undefined;
-  const before = history.newest();
+  const { store } = cluster.up()[0]!.life.peer;
+  const written = new Set<string>();
+  const stop = store.watch('\0', '\uffff', store.view.revision(), {
+    events: (_revision, events) =>
+      events.forEach(({ type, kv }) => written.add(`${type} ${kv.key}`)),
+    ended: () => undefined,
+  });
   await simulation.run({ untilMs: simulation.nowMs() + quietMs });
-  const written = history.newest() - before;
-  if (written > 0) judge.wrong(`an idle zone wrote ${written} revisions in ${quietMs / 1_000} s`);
+  stop();
+  // A lease that no single writer needs any more expires up to minutes later.
+  const isExpiry = (write: string): boolean =>
+    leaseKeys('').some((prefix) => write.startsWith(`delete ${prefix}`));
+  const writes = [...written].filter((write) => !isExpiry(write));
+  if (writes.length > 0)
+    judge.wrong(`an idle zone wrote in ${quietMs / 1_000} s: ${writes.join(', ')}`);
   for (const watcher of watchers) judgeWatcher(cluster, watcher, judge.wrong);
   for (const what of unmet(cluster, leadership.duties())) judge.wrong(`no longer: ${what}`);
   return tookMs;

@@ -1,6 +1,7 @@
 // `npm run torture -- [--rounds N] [--seed TEXT] [--blows a,b] [--no-sandbox]`: three real peers through kills, freezes, full disks and cuts.
 //
 // Every round has a seed, made of --seed and its number; `--seed S --from N --rounds 1` plays round N alone.
+// `--containers` is another mode: containers/run.ts.
 
 import { once, setMaxListeners } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -10,6 +11,7 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { abortWithin, createSystemRandom } from '../../runtime/index.ts';
 import { HANG_MS } from '../patience.ts';
+import { tortureContainers } from './containers/run.ts';
 import { blowKinds } from './plan.ts';
 import type { BlowKind } from './plan.ts';
 import { formatRound, formatSummary } from './report.ts';
@@ -29,6 +31,8 @@ const { values: options } = parseArgs({
     from: { type: 'string', default: '1' },
     seed: { type: 'string' },
     blows: { type: 'string' },
+    containers: { type: 'boolean', default: false },
+    minutes: { type: 'string', default: '60' },
     'no-sandbox': { type: 'boolean', default: false },
   },
 });
@@ -105,7 +109,9 @@ async function torture(isInSandbox: boolean): Promise<void> {
 }
 
 const trouble = isInside() ? undefined : options['no-sandbox'] ? 'not wanted' : sandboxTrouble();
-if (isInside()) {
+if (options.containers) {
+  await tortureContainers(chosenSeed, Number(options.minutes));
+} else if (isInside()) {
   await torture(true);
   process.exit();
 } else if (trouble !== undefined) {

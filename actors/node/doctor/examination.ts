@@ -49,7 +49,6 @@ interface Silence {
 
 const isAnswer = (one: Examined | Silence): one is Examined => 'wallMs' in one;
 
-/** The data for all checks. */
 /** A zone that waits for the user's decision before it follows a restored home zone. */
 interface PendingRollback {
   readonly namespace: string;
@@ -57,6 +56,7 @@ interface PendingRollback {
   readonly zone: string;
 }
 
+/** The data for all checks. */
 export interface Examination {
   /** The peers that answered, sorted by name. */
   readonly peers: readonly Examined[];

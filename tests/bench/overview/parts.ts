@@ -125,6 +125,20 @@ export const PARTS: readonly Part[] = [
       },
     ],
   },
+  {
+    name: 'power-loss',
+    words: [],
+    rows: (told) =>
+      Object.entries({ stateless: 'a stateless pod', writer: 'a single writer' }).map(
+        ([key, pod]) => ({
+          what: `power lost, until ${pod} is ready elsewhere`,
+          unit: 'ms',
+          skein: own(told, key, 'medianMs'),
+          rival: undefined,
+          against: '',
+        }),
+      ),
+  },
   { name: 'api', words: ['--rounds', '3'], rows: apiRows },
   {
     name: 'scheduling',
