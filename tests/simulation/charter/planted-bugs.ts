@@ -54,13 +54,13 @@ export const plantedBugs: readonly PlantedBug[] = [
           view.get(key) ?? (key.startsWith(silentPrefix) ? { key, ...unseen } : undefined),
       }),
     },
-    seed: 2,
+    seed: 1,
   },
   {
     rule: 'yield',
     says: 'a home stops before it asks others to take a namespace over',
     flaw: { goesOn: true },
-    seed: 19,
+    seed: 20,
   },
   {
     rule: 'joint',
@@ -76,7 +76,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     says: 'a lease from who has accepted a newer charter counts for nothing',
     flaw: { lease: (answer) => ({ ...answer, newest: 0 }) },
     plan: busy,
-    seed: 56,
+    seed: 98,
   },
   {
     rule: 'evidence',
@@ -98,7 +98,7 @@ export const plantedBugs: readonly PlantedBug[] = [
         return log.view;
       },
     },
-    plan: busy,
-    seed: 259,
+    plan: { ...busy, voters: 1, pace: 0.2, deaf: 0.6 },
+    seed: 35,
   },
 ];

@@ -13,7 +13,8 @@ import type { Charter } from '../../../objects/zones/charter.ts';
 import { givenAway } from './given-homes.ts';
 import { compareCharters, stampOf } from './lineage.ts';
 import type { NextCharter } from './next-charter.ts';
-import { isQuorum } from './quorum.ts';
+import { electorateAfter, isQuorum } from './quorum.ts';
+import type { Electorate } from './quorum.ts';
 import { isAfter } from './vote.ts';
 import type { Accepted, Ballot, Proposal, VoteAnswer, VoteRequest } from './vote.ts';
 
@@ -82,8 +83,9 @@ function promised(round: Round): Heard {
     return [round, WAIT];
   }
   const left = found !== undefined && mayBeDecided(found.charter, answers) ? found : undefined;
-  if (!isQuorum(base, said) || (left !== undefined && !isQuorum(left.charter, said))) {
-    return [round, stuck(round, left?.charter ?? base)];
+  const electorate = electorateAfter(base);
+  if (!isQuorum(electorate, said) || (left !== undefined && !isQuorum(left.charter, said))) {
+    return [round, stuck(round, left?.charter ?? electorate)];
   }
   const next = left === undefined ? round.next(base) : ok({ charter: left.charter, isWish: false });
   if (!next.ok) return [round, { type: 'refused', error: next.error }];
@@ -110,7 +112,7 @@ function leftOver(base: Charter, answers: readonly VoteAnswer[]): Accepted | und
   return newest;
 }
 
-const votersOf = ({ voters, votersBefore = [] }: Charter): readonly string[] => [
+const votersOf = ({ voters, votersBefore = [] }: Electorate): readonly string[] => [
   ...new Set([...voters, ...votersBefore]),
 ];
 
@@ -129,10 +131,10 @@ function accepted(round: Round, { charter, isWish }: NextCharter): Heard {
 }
 
 /** Waits while there may still be enough answers. */
-function stuck(round: Round, charter: Charter): Step {
+function stuck(round: Round, electorate: Electorate): Step {
   const no = whoSaid(round, 'unable', 'heard');
-  const voters = votersOf(charter);
-  if (isQuorum(charter, new Set(voters.filter((zone) => !no.has(zone))))) return WAIT;
+  const voters = votersOf(electorate);
+  if (isQuorum(electorate, new Set(voters.filter((zone) => !no.has(zone))))) return WAIT;
   return { type: 'refused', error: refusalOf(round, voters) };
 }
 

@@ -23,7 +23,7 @@ import type { CharterTalk } from './charter-talk.ts';
 import { bettered, hasLeavingHome, isUnfinished, sightsIn } from './chores.ts';
 import { stampOf } from './lineage.ts';
 import type { Followed } from './home-moves.ts';
-import { isQuorum } from './quorum.ts';
+import { electorateAfter, isQuorum } from './quorum.ts';
 import { CHARTER_DUTY } from './record-rules.ts';
 import { unchanged } from './vote.ts';
 import {
@@ -255,7 +255,8 @@ async function changeForBetter(
   const known = charterOf(view);
   if (known === undefined || (!isUnfinished(view) && !wish(known).ok)) return NOTHING;
   // To ask for votes is written down, and in vain here.
-  return isQuorum(known, new Set(followed.keys())) ? desk.change(wish) : TOO_FEW;
+  const hasQuorum = isQuorum(electorateAfter(known), new Set(followed.keys()));
+  return hasQuorum ? desk.change(wish) : TOO_FEW;
 }
 
 function tried(state: CharterState, outcome: Result<Charter>, ctx: CharterContext): CharterState {

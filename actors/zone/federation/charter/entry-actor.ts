@@ -11,7 +11,7 @@ import type { DutyDefinition } from '../../duties/duty.ts';
 import { WORK_SUPERVISION, workName } from '../../duties/duty.ts';
 import { whileTied } from '../while-tied.ts';
 import { correctedEntry } from './own-entry.ts';
-import { isQuorum } from './quorum.ts';
+import { electorateAfter, isQuorum } from './quorum.ts';
 
 const NAME = 'zone-entry';
 /** Covers a change that other zones did not answer, and changes of voters and their addresses, which send no event. */
@@ -49,7 +49,8 @@ function look(state: EntryState, ctx: Context<EntryMessage>): EntryState {
   if (correctedEntry(written, present.value) === undefined) return state;
   // An attempt writes to the Raft log, and cannot succeed without the voting zones.
   const reachable = ties.zones().flatMap(({ name, isHeard }) => (isHeard ? [name] : []));
-  if (!isQuorum(charterOf(store.view)!, new Set([self, ...reachable]))) return state;
+  const electorate = electorateAfter(charterOf(store.view)!);
+  if (!isQuorum(electorate, new Set([self, ...reachable]))) return state;
   ctx.run(
     () =>
       charter.change((before) => {

@@ -80,20 +80,29 @@ export function createZonesInTime(seed: number, names: readonly string[]): Zones
   };
 }
 
-/** Paris, office and rome, which all vote. */
-export async function createTiedTrio(seed: number): Promise<ZonesInTime> {
-  const names = ['paris', 'office', 'rome'];
+/** Zones that have just joined the first one, which is still the only voter. */
+export async function createJoinedZones(
+  seed: number,
+  names: readonly string[],
+): Promise<ZonesInTime> {
   const zones = createZonesInTime(seed, names);
-  for (const name of ['office', 'rome']) {
+  for (const name of names.slice(1)) {
     const joined = await zones.settled(
       zones
-        .of('paris')
+        .of(names[0]!)
         .desk.change((now) => ok({ ...now, zones: { ...now.zones, [name]: entryOf(name) } })),
     );
     if (!joined.ok) throw joined.error;
     const adopted = await zones.settled(zones.of(name).desk.adopt(joined.value, name));
     if (!adopted.ok) throw adopted.error;
   }
+  return zones;
+}
+
+/** Paris, office and rome, which all vote. */
+export async function createTiedTrio(seed: number): Promise<ZonesInTime> {
+  const names = ['paris', 'office', 'rome'];
+  const zones = await createJoinedZones(seed, names);
   const isSettled = (name: string): boolean => {
     const { voters = [], votersBefore } = zones.of(name).charter() ?? {};
     return voters.length === 3 && votersBefore === undefined;
