@@ -59,6 +59,7 @@ interface FenceState {
 type Doing = Context<FenceMessage>;
 
 const RETRY_MS = 250;
+const BARRIER_TIMEOUT_MS = 3_000;
 /** If the zone does not answer, a start fails after this time and is tried again. */
 const START_TIMEOUT_MS = 10_000;
 
@@ -114,7 +115,7 @@ function look(state: FenceState, ctx: Doing): FenceState {
   const local = writersHere(args).filter((pod) => needsNoLease(args, pod));
   if (local.length > 0 && !state.hasCaughtUp) {
     ctx.run(
-      () => args.store.barrier(RENEW_INTERVAL_MS),
+      () => args.store.barrier(BARRIER_TIMEOUT_MS),
       (outcome) => ({ type: 'caught-up', outcome }),
     );
   }
