@@ -15,7 +15,7 @@ export const installFlags: FlagDefinitions = {
   join: { value: 'ADDRESS', help: 'join the cluster of this peer; the same as ADDRESS' },
   ...restoreFlags,
   yes: {
-    help: 'do not ask before --restore, or before replacing a peer whose data is missing',
+    help: 'do not ask before --restore, or before replacing a peer without data',
   },
   unset: { value: 'FLAG', repeatable: true, help: 'remove a flag that the service has' },
 };
