@@ -16,7 +16,7 @@ import { runTurn } from './turn.ts';
 
 export function createActorSystem(options: ActorSystemOptions): ActorSystem {
   checkPeer(options.peer);
-  const { peer, clock, random, log } = options;
+  const { peer, clock, random, log, processing } = options;
   const deadLetters = createDeadLetters(clock, log);
   const kernel: Kernel = {
     ...options,
@@ -28,7 +28,7 @@ export function createActorSystem(options: ActorSystemOptions): ActorSystem {
     },
     spawn: (parent, name, actor, args, supervision) =>
       spawn(kernel, parent, name, actor, args, supervision),
-    runTurn,
+    runTurn: processing ? (cell) => processing(cell.path, () => runTurn(cell)) : runTurn,
     resolver: undefined,
     nextIncarnation: 1 + random.integer(2 ** 32),
     processed: 0,

@@ -11,6 +11,7 @@ import type { Address } from './address.ts';
 import type { Clock } from './clock.ts';
 import type { Result } from './errors.ts';
 import type { Logger } from './log.ts';
+import type { Processing } from './processing.ts';
 import type { Random } from './random.ts';
 
 /** A way to reach an actor, on this peer or another alike. Delivery is at most once, in order per sender. */
@@ -70,6 +71,8 @@ export interface Context<M> {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
+  /** Names the object that a piece of this turn is about, in case the process dies of it. */
+  readonly processing: Processing;
   /** Names are unique among living siblings; default supervision is stop. */
   readonly spawn: <C, S, A>(
     name: string,

@@ -7,6 +7,7 @@ import type { Cell, AnyActor } from './kernel.ts';
 import { asSkeinError, failed, isResult, ok, SkeinError } from './errors.ts';
 import type { Result } from './errors.ts';
 import { Parcel } from './mailbox.ts';
+import { untraced } from './processing.ts';
 import { createRef, findCell } from './refs.ts';
 import { unwatch, watch } from './watch.ts';
 
@@ -22,6 +23,7 @@ export function createContext(cell: Cell): Context<unknown> {
     clock: kernel.clock,
     random: kernel.random,
     log: kernel.log.child({ actor: cell.path }),
+    processing: kernel.processing ?? untraced,
     spawn: (name, actor, args, supervision) => {
       if (!isActive(cell)) throw notActive(cell, `spawn "${name}"`);
       return kernel.spawn(cell, name, actor as unknown as AnyActor, args, supervision).ref;

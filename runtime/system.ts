@@ -6,6 +6,7 @@ import type { Clock } from './clock.ts';
 import type { Dispatcher } from './dispatcher.ts';
 import type { Result } from './errors.ts';
 import type { Logger } from './log.ts';
+import type { Processing } from './processing.ts';
 import type { Random } from './random.ts';
 
 /** Reaches actors on other peers; `mesh/` provides it, so that `runtime/` knows no network. */
@@ -23,6 +24,8 @@ export interface ActorSystemOptions {
   readonly random: Random;
   readonly log: Logger;
   readonly dispatcher: Dispatcher;
+  /** Is told the path of the actor whose turn it is, and what that actor adds. Default: `untraced`. */
+  readonly processing?: Processing | undefined;
   /** Called with every failure that reached the top. The peer decides what to do, usually to end the process. */
   readonly onFailure: (path: string, error: Error) => void;
 }

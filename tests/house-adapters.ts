@@ -120,6 +120,7 @@ export const adapters: readonly string[] = [
   // The proxy for HTTP from outside.
   'actors/node/routing/ingress/haproxy/',
   // How pods run here, as it was chosen before.
+  'actors/peer/host/crash-record.ts',
   'actors/peer/host/host-drivers.ts',
   // What a peer asks of its machine when it starts.
   'actors/peer/host/host-logs.ts',

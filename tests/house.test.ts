@@ -49,6 +49,7 @@ const folderOf = (path: string): Folder | undefined =>
 const plainFiles = new Set([
   'actors/expressions/user-pattern.ts',
   'actors/kinds/rules/name-rules.ts',
+  'actors/kinds/values/address-intervals.ts',
   'actors/kinds/values/bounded-cache.ts',
   'actors/kinds/values/cidr.ts',
   'actors/kinds/values/ip-addresses.ts',

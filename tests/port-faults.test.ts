@@ -485,6 +485,7 @@ const faults: Readonly<Record<string, Faults | string>> = {
   'actors/node/copies/copy-files.ts': 'actors/node/copies/copy-programs.test.ts',
   'actors/node/copies/drbd-devices.ts': 'actors/node/copies/drbd-devices.test.ts',
   'actors/node/copies/limited-program.ts': 'actors/node/copies/copy-programs.test.ts',
+  'actors/peer/host/crash-record.ts': 'actors/peer/crash-record.test.ts',
   'actors/peer/host/host-drivers.ts': files,
   'actors/peer/host/host-logs.ts': 'nothing of the outside fails here',
   'actors/peer/host/host-machine.ts': machine,

@@ -1,11 +1,13 @@
 // Records Events about objects. A repeated event only raises a count, so that repetition cannot fill the store.
 
 import type { Event, ObjectReference } from 'kubernetes-types/core/v1.d.ts';
+import { randomUuid } from '../../runtime/index.ts';
+import type { Clock, Random } from '../../runtime/index.ts';
 import { isCustom } from '../kinds/kinds.ts';
 import type { KindId, KubernetesObject } from '../kinds/kinds.ts';
 import { apiVersionOf, kindDefinition } from '../kinds/kind-table.ts';
 import { parseTimestamp, timestamp } from '../kinds/meta/meta.ts';
-import type { ObjectView, ObjectWrite } from './objects.ts';
+import type { Objects, ObjectView, ObjectWrite } from './objects.ts';
 import { hash32, hash64 } from '../kinds/values/stable-hash.ts';
 
 /** How long an event is kept after it was last written. */
@@ -63,6 +65,17 @@ export function recordEvent(view: ObjectView, occurrence: Occurrence): ObjectWri
     lastTimestamp: timestamp(occurrence.nowMs),
   };
   return { type: 'update', kind: 'Event', object };
+}
+
+/** Writes an Event by itself. It is lost if the write fails. */
+export async function writeEvent(
+  objects: Pick<Objects, 'view' | 'write'>,
+  occurrence: Omit<Occurrence, 'nowMs' | 'uid'>,
+  { clock, random }: { readonly clock: Clock; readonly random: Random },
+): Promise<void> {
+  const moment = { nowMs: clock.wallMs(), uid: randomUuid(random) };
+  const write = recordEvent(objects.view, { ...occurrence, ...moment });
+  if (write !== undefined) await objects.write([write]);
 }
 
 /**

@@ -31,7 +31,7 @@ export function startFencing(
   node: string,
   { clock, log, machine }: PeerPorts,
   { system, mesh, store, objects }: OpenedParts,
-  { driver }: Work,
+  { driver }: Pick<Work, 'driver'>,
 ): Fencing {
   const args = { store, objects, driver, node, peer: mesh.self, sinceBootMs: machine.sinceBootMs };
   const fence = system.spawn('fence', fenceActor, args, supervision);

@@ -3,6 +3,7 @@
 import type { Taint } from 'kubernetes-types/core/v1.d.ts';
 import type { PeerId } from '../../mesh/index.ts';
 import type { OpenedParts } from './peer-parts.ts';
+import type { SafeMode } from './safe-mode/crash-history.ts';
 
 export interface PeerOptions {
   readonly name: string;
@@ -17,6 +18,8 @@ export interface PeerOptions {
   readonly isWitness?: boolean;
   /** False: it takes only the duties that the API itself needs. */
   readonly hasControllers?: boolean;
+  /** Set after a crash loop: the peer serves the log and the API, and only renews the leases of its pods. */
+  readonly safeMode?: SafeMode | undefined;
   /** The peers to contact first, besides those in the address book. */
   readonly introductions: readonly {
     readonly peer: PeerId;

@@ -12,7 +12,7 @@ import type {
   PeerSigner,
   Transport,
 } from '../../mesh/index.ts';
-import type { Clock, Dispatcher, Logger, Random, Result } from '../../runtime/index.ts';
+import type { Clock, Dispatcher, Logger, Processing, Random, Result } from '../../runtime/index.ts';
 import type { AskUrl } from '../admission/webhooks/url-client.ts';
 import type { GatewayOptions } from '../api/options.ts';
 import type { ContainerDriver } from '../node/containers/driver/container-driver.ts';
@@ -62,6 +62,8 @@ export interface PeerPorts {
   readonly random: Random;
   readonly log: Logger;
   readonly dispatcher: Dispatcher;
+  /** Records what this peer is processing, for the next start. Absent unless the last run crashed. */
+  readonly processing?: Processing | undefined;
   readonly mesh: MeshPorts;
   readonly zoneLog: ZoneLogPorts;
   readonly machine: MachinePorts;

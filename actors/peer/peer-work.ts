@@ -11,16 +11,13 @@ import { signingDuty } from '../zone/admission/signing/signing-actor.ts';
 import { addressingDuties } from '../zone/addressing/addressing-duties.ts';
 import { availabilityDuty } from '../zone/aggregation/availability-actor.ts';
 import { backupDuty } from '../zone/backup/backup-actor.ts';
-import { createLocalPodStreams } from '../node/containers/streams/local-pod-streams.ts';
 import { containersActor } from '../node/containers/containers-actor.ts';
 import { awaitFormerHolder } from '../node/containers/fencing/writer-lease.ts';
 import { createFencedDriver } from '../node/containers/fencing/fenced-driver.ts';
-import { createPodStreams } from '../node/containers/streams/mesh-pod-streams.ts';
 import { nodeStatusActor } from '../node/containers/node-status/node-status-actor.ts';
 import { reservationActor } from '../node/containers/node-status/reservation-actor.ts';
 import { pressureActor } from '../node/containers/pressure/pressure-actor.ts';
 import { keepNode, takePlace } from '../node/containers/node-status/node-registration.ts';
-import type { RegistrationOptions } from '../node/containers/node-status/node-registration.ts';
 import { createNodeDevices } from '../node/containers/devices/node-devices.ts';
 import { localProvisioner } from '../node/containers/volumes/local-provisioner.ts';
 import { createNodeVolumes } from '../node/containers/volumes/node-volumes.ts';
@@ -44,8 +41,6 @@ import type { Convert } from '../objects/conversion/conversion.ts';
 import type { LeafSource } from '../series/leaf.ts';
 import { replicationDuties } from '../zone/replication/replication-duties.ts';
 import { openPackets } from '../node/routing/packets/open-packets.ts';
-import { createPolicyJudge } from '../node/routing/policies/policy-judge.ts';
-import { createRunningPods } from '../node/routing/policies/running-pods.ts';
 import { createFrontBoard } from '../node/routing/front-board.ts';
 import { founder } from '../zone/duties/founder.ts';
 import { clusterPolicyFounding } from '../zone/policies/cluster-policy-founding.ts';
@@ -59,6 +54,7 @@ import { spawnIngress } from './ingress-work.ts';
 import { spawnArchive } from './log-work.ts';
 import { shareImages, spawnKeptImages } from './image-sharing.ts';
 import { createLateWriter } from './late-writes.ts';
+import { openPodAccess, registrationOf } from './node-basics.ts';
 import { obeyPolicies } from './pod-policies.ts';
 import { joinPods, openPodNetwork, spawnPodNetwork } from './pod-network.ts';
 import { signersBy } from './pod-signers.ts';
@@ -87,17 +83,7 @@ export async function takeUpWork(
 ): Promise<Work | undefined> {
   const { clock, random, log, services } = ports;
   const { store, objects, mesh } = parts;
-  const registration: RegistrationOptions = {
-    store,
-    objects,
-    clock,
-    random,
-    log,
-    hasLoopbackRange: services.hasLoopbackRange,
-    machineAddress: services.machineAddress,
-    claim: services.claimAddress,
-    signal,
-  };
+  const registration = registrationOf(ports, parts, signal);
   const self = { name: options.name, peerId: mesh.self };
   const place = await takePlace(registration, self);
   await awaitFormerHolder({ view: store.view, node: self.name, peer: mesh.self }, ports, signal);
@@ -159,18 +145,8 @@ export async function takeUpWork(
   if (podRangeTrouble !== undefined) {
     log.warn('this machine does not reach all pods of others', { why: podRangeTrouble });
   }
-  const local = createLocalPodStreams(driver);
-  const runningPods = createRunningPods(objects.view, options.name);
-  const judge = createPolicyJudge(objects.view, options.name, runningPods);
-  const streams = createPodStreams({
-    node: options.name,
-    local,
-    mesh,
-    mayConnect: ({ from, client, podUid, port, protocol }) => {
-      const node = mesh.member(from)?.facts.name;
-      return judge.mayReach(client, { podUid, port, protocol }, node);
-    },
-  });
+  const access = openPodAccess(options.name, parts, driver);
+  const { judge } = access;
   const node = keepNode(registration, {
     ...self,
     ...place,
@@ -186,8 +162,8 @@ export async function takeUpWork(
     reserved: reservedIn(used),
   });
   return {
+    ...access,
     place,
-    driver,
     images,
     disk,
     volumes,
@@ -200,9 +176,6 @@ export async function takeUpWork(
     hasClusterAddresses: range?.ok === true,
     rangeTrouble,
     podRangeTrouble,
-    streams,
-    runningPods,
-    judge,
     probe: openProbe({ node: options.name, ...place, driver, judge }, ports, parts),
     podNetwork,
     ...node,
@@ -254,7 +227,7 @@ export function spawnWork(
       api: hasClusterAddresses
         ? `${apiAddressOf(network)}:${API_SERVICE.port}`
         : options.api.replace('https://', ''),
-      driver: createFencedDriver(obeyPolicies(node, parts, work, supervision, listed), guard),
+      driver: createFencedDriver(obeyPolicies(node, ports, parts, work, listed), guard),
       memoryBytes: quantityUnits(ports.machine.description.capacity.memory),
       cpus: quantityUnits(ports.machine.description.capacity.cpu),
       prober: ports.pods.createProber(driver),

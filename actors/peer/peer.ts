@@ -15,10 +15,12 @@
 //
 //   * not at a witness, which only stores the log, votes, and serves the API
 //   ** at a witness only those that a zone of witnesses needs
+//
+// In safe mode, `safe-mode` replaces `containers`, `routing` and the duties.
 
 import type { PeerOptions } from './peer-options.ts';
 import type { PeerPorts } from './peer-ports.ts';
-import type { OpenedParts, PeerParts, Work } from './peer-parts.ts';
+import type { OpenedParts, PeerParts } from './peer-parts.ts';
 import {
   NEWEST_LEVEL,
   openZoneLog,
@@ -31,15 +33,11 @@ import { createMesh } from '../../mesh/index.ts';
 import { createActorSystem, failed, SkeinError } from '../../runtime/index.ts';
 import type { Clock } from '../../runtime/index.ts';
 import { haltAllPods } from '../node/containers/found-pods.ts';
-import { doctorActor, doctorProtocol } from '../node/doctor/doctor-actor.ts';
 import { createExtensionMemory } from '../node/doctor/extension-memory.ts';
-import type { ExtensionMemory } from '../node/doctor/extension-memory.ts';
 import { copiesProtocol } from '../node/logs/copies/copies-protocol.ts';
 import { leadGuests } from '../node/routing/elsewhere/guest-connections.ts';
 import { createPolicyJudge } from '../node/routing/policies/policy-judge.ts';
-import type { DutyDefinition } from '../zone/duties/duty.ts';
 import { createAuthorization } from '../api/authorization/authorizer.ts';
-import type { SurveyMachine } from '../node/doctor/machine-survey.ts';
 import { takeGuestWrites } from '../api/elsewhere/guest-writes.ts';
 import { createGateway } from '../api/gateway.ts';
 import type { Gateway } from '../api/gateway.ts';
@@ -54,31 +52,26 @@ import type { PodStreams } from '../objects/pod-streams.ts';
 import { createServiceClient } from '../objects/services/service-client.ts';
 import type { AskService } from '../objects/services/service-client.ts';
 import { openEntrances } from '../objects/zones/passage.ts';
-import { watchQuorum } from './alert-work.ts';
 import { admitWrites } from './admitted-writes.ts';
 import { startFencing } from './fencing.ts';
 import { createOffers } from './offers.ts';
 import { openTies } from './open-ties.ts';
-import { ownDuties } from './own-duties.ts';
 import { sparingFirstRelease } from './first-release-streams.ts';
 import { protocolAt } from './spoken-level.ts';
 import { zoneEntry } from './zone-entry.ts';
 import { othersInZone, peerHealth } from './peer-health.ts';
-import { surveyPodNetwork } from './pod-network.ts';
 import { createPeerJudge } from './peer-judge.ts';
-import { openLogSearch, surveyLogs } from './log-work.ts';
+import { openLogSearch } from './log-work.ts';
 import { startMeasuring } from './measuring.ts';
 import type { Measuring } from './measuring.ts';
-import { spawnDuties, spawnWork, takeUpWork, zoneDuties } from './peer-work.ts';
-import { supervision } from './supervision.ts';
+import { spawnActors } from './peer-actors.ts';
+import { startSafeNode } from './safe-mode/safe-node.ts';
+import { spawnWork, takeUpWork, zoneDuties } from './peer-work.ts';
 import { createRemotePodStreams, letIn } from './witness-work.ts';
-import { surveyWork } from './work-survey.ts';
 import type { SecretKeyKeeping } from '../zone/admission/secret-key-keeping.ts';
 import { createCharterDesk } from '../zone/federation/charter/charter-desk.ts';
 import { serveFollowers } from '../zone/federation/following/follow-service.ts';
 import { answerOffers } from '../zone/federation/shares/offer-book.ts';
-import { nodeLifecycleActor } from '../zone/replication/node-lifecycle/node-lifecycle-actor.ts';
-import { silenceActor } from '../zone/replication/node-lifecycle/silence-actor.ts';
 import { createWebhookMeter } from '../node/telemetry/metrics/webhook-meter.ts';
 
 export interface Peer extends PeerParts {
@@ -127,6 +120,7 @@ async function compose(
     random,
     log,
     dispatcher: ports.dispatcher,
+    processing: ports.processing,
     onFailure: ports.onFailure,
   });
   opened.push(() => system.stop());
@@ -236,9 +230,15 @@ async function compose(
   });
   await options.onParts?.(parts);
   const isWitness = options.isWitness === true;
-  const work = isWitness ? undefined : await takeUpWork(options, ports, parts, closing.signal);
-  if (work === undefined && !isWitness) return undefined;
-  const streams = work?.streams ?? createRemotePodStreams(options, parts);
+  const { safeMode } = options;
+  const work =
+    isWitness || safeMode ? undefined : await takeUpWork(options, ports, parts, closing.signal);
+  const access =
+    safeMode && !isWitness
+      ? await startSafeNode(options, safeMode, ports, parts, closing.signal)
+      : work;
+  if (access === undefined && !isWitness) return undefined;
+  const streams = access?.streams ?? createRemotePodStreams(options, parts);
   known.streams = streams;
   const logSearch = openLogSearch(options.name, parts, work, clock);
   const calling = { view: objects.view, streams, clock, random };
@@ -252,11 +252,11 @@ async function compose(
     counters,
   });
   const { requests, print: metrics } = measuring.exposition;
-  const fencing = work && startFencing(options.name, ports, parts, work);
+  const fencing = access && startFencing(options.name, ports, parts, access);
   if (work !== undefined) spawnWork(options, ports, parts, work, fencing!);
-  spawnActors(options, ports, parts, work, duties, { extensions, measuring });
+  spawnActors(options, ports, parts, work, duties, { extensions, measuring, access });
   const { name: node } = options;
-  const judge = work?.judge ?? createPolicyJudge(objects.view, node);
+  const judge = access?.judge ?? createPolicyJudge(objects.view, node);
   const pods = { view: objects.view, mesh, streams, judge };
   const guests = { node, records: store.view, ...pods, clock, random };
   const closeEntrances = openEntrances(ties, {
@@ -308,17 +308,17 @@ async function compose(
       if (!endPods) await fencing?.depart();
       await handOver(zoneLog, clock);
       await system.stop();
-      if (endPods && work !== undefined) {
-        await Promise.all([haltAllPods(work.driver), work.proxy?.end()]);
+      if (endPods && access !== undefined) {
+        await Promise.all([haltAllPods(access.driver), work?.proxy?.end()]);
       }
-      work?.runningPods.close();
+      access?.runningPods.close();
       await work?.volumes.close();
       work?.devices?.close();
       logSearch.close();
       await measuring.close();
       work?.logs?.close();
       work?.images?.close();
-      await work?.driver.close();
+      await access?.driver.close();
       work?.packets?.close();
       // Without rules it is that of another peer.
       if (endPods && work?.packets !== undefined) await work.podNetwork?.remove();
@@ -361,35 +361,6 @@ async function handOver({ store, handLeadershipOver }: ZoneLog, clock: Clock): P
 
 const isCordoned = (objects: Objects | undefined, node: string | undefined): boolean =>
   node !== undefined && objects?.view.get('Node', '', node)?.spec?.unschedulable === true;
-
-function spawnActors(
-  options: PeerOptions,
-  ports: PeerPorts,
-  parts: OpenedParts,
-  work: Work | undefined,
-  duties: readonly DutyDefinition[],
-  told: { readonly extensions: ExtensionMemory; readonly measuring: Measuring },
-): void {
-  const { system, mesh, store, objects } = parts;
-  const { name, version } = options;
-  const survey: SurveyMachine = async () => ({
-    ...(await ports.machine.survey(work?.driver.name)),
-    ...(work?.rangeTrouble !== undefined && { serviceRange: work.rangeTrouble }),
-    ...(work?.podRangeTrouble !== undefined && { podRange: work.podRangeTrouble }),
-    ...(await surveyPodNetwork(work?.podNetwork)),
-    ...(await surveyLogs(work?.logs)),
-    ...told.measuring.survey(),
-    ...(await surveyWork(name, objects.view, work)),
-  });
-  const source = { name, version, mesh, store, survey, extensions: told.extensions };
-  system.spawn(doctorProtocol.path, doctorActor, source, supervision);
-  const lifecycle = { store, objects, mesh, sparesForeignNodes: options.hasControllers === false };
-  system.spawn('node-lifecycle', nodeLifecycleActor, lifecycle, supervision);
-  const { probeKernel } = ports.mesh;
-  system.spawn('silence', silenceActor, { store, objects, mesh, probeKernel }, supervision);
-  spawnDuties(parts, ownDuties(duties, options));
-  watchQuorum(parts, ports.api.tellReceiver);
-}
 
 const nodeNameOf = (view: Pick<ObjectView, 'list'>, peer: string): string | undefined =>
   view.list('Node').find(({ metadata }) => metadata?.annotations?.['skein.dev/peer-id'] === peer)

@@ -1,18 +1,26 @@
 // Makes the kernel of this machine obey network policies, where it takes this peer's rules.
 
-import { failed, ok, SkeinError } from '../../runtime/index.ts';
+import { failed, ok, SkeinError, untraced } from '../../runtime/index.ts';
 import type { ActorRef, Result } from '../../runtime/index.ts';
 import { createAnnouncingDriver } from '../node/containers/driver/announcing-driver.ts';
 import type { ContainerDriver } from '../node/containers/driver/container-driver.ts';
 import { createPolicyMemory, policiesActor } from '../node/routing/policies/policies-actor.ts';
+import { policyBudget } from '../node/routing/policies/policy-budget.ts';
 import { FRONTS, NAMES } from '../node/routing/policies/policy-part.ts';
 import { familyOf } from '../node/routing/services/service-places.ts';
 import { createPodWayBoard } from '../node/routing/pods/pod-ways.ts';
 import { dnsAddressOf, networkOf } from '../objects/network/zone-network.ts';
+import type { TrafficPolicy } from '../node/routing/policies/traffic-policy.ts';
+import { writeEvent } from '../objects/event-recording.ts';
+import type { Objects } from '../objects/objects.ts';
 import type { OpenedParts, Work } from './peer-parts.ts';
+import type { PeerPorts } from './peer-ports.ts';
+import { supervision } from './supervision.ts';
 
 /** A pod whose rules are not there by then is told so, and tried again. */
 const RULES_LIMIT_MS = 20_000;
+/** The most policies that get an Event at a time. */
+const REPORTED_LIMIT = 20;
 
 /**
  * The driver whose pods have their rules before they have containers. `node` is the name of this peer's Node. `listed`
@@ -20,11 +28,12 @@ const RULES_LIMIT_MS = 20_000;
  */
 export function obeyPolicies(
   node: string,
-  { system, store, objects: { view } }: OpenedParts,
+  ports: PeerPorts,
+  { system, store, objects }: OpenedParts,
   { driver, packets, podNetwork, runningPods }: Work,
-  supervision: Parameters<OpenedParts['system']['spawn']>[3],
   listed: () => void,
 ): ContainerDriver {
+  const { view } = objects;
   if (packets === undefined) {
     const started = (uid: string, addresses: readonly string[]): Promise<Result<void>> => {
       runningPods.started(uid, addresses);
@@ -39,14 +48,17 @@ export function obeyPolicies(
   for (const key of network.services) put(FRONTS, key);
   put(NAMES, dnsAddressOf(network));
   const ways = podNetwork?.ways ?? createPodWayBoard();
+  const budget = policyBudget(ports.zoneLog.memory?.bytes ?? Infinity);
+  const limits = { budget, processing: ports.processing ?? untraced };
   const policies = system.spawn(
     'policies',
     policiesActor,
     {
       view,
       rules: packets.rules,
-      memory: createPolicyMemory(view, node, runningPods, ways.isDirect),
+      memory: createPolicyMemory(view, node, runningPods, ways.isDirect, limits),
       ways,
+      report: (overBudget) => reportOverBudget(overBudget, { node, budget, objects }, ports),
     },
     supervision,
   );
@@ -72,4 +84,23 @@ export function obeyPolicies(
       listed();
     },
   );
+}
+
+function reportOverBudget(
+  policies: readonly TrafficPolicy[],
+  { node, budget, objects }: { node: string; budget: number; objects: Objects },
+  ports: PeerPorts,
+): void {
+  const message = `the policy isolates its pods on node ${node} and allows nothing, because it does not fit that node's budget of ${budget} nftables entries; use fewer rules or narrower selectors in this namespace`;
+  for (const { name, covers } of policies.slice(0, REPORTED_LIMIT)) {
+    ports.log.warn('a network policy does not fit the budget of this node', {
+      policy: name,
+      budget,
+    });
+    const ownName = name.slice(name.indexOf('/') + 1);
+    const regarding = objects.view.get('NetworkPolicy', covers.namespace ?? '', ownName);
+    if (regarding === undefined) continue;
+    const about = { kind: 'NetworkPolicy', regarding, component: 'policies', host: node } as const;
+    void writeEvent(objects, { ...about, type: 'Warning', reason: 'OverBudget', message }, ports);
+  }
 }

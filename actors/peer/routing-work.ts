@@ -17,6 +17,7 @@ import { createServiceRanges } from '../objects/network/added-ranges.ts';
 import { createPortWatch } from '../objects/network/port-watch.ts';
 import { dnsAddressOf, networkOf } from '../objects/network/zone-network.ts';
 import { poolActor } from '../zone/addressing/pool-actor.ts';
+import { rangeOwnerOf } from '../objects/network/foreign-addresses.ts';
 import type { PeerOptions } from './peer-options.ts';
 import type { OpenedParts, Work } from './peer-parts.ts';
 import type { PeerPorts } from './peer-ports.ts';
@@ -44,6 +45,7 @@ export function spawnRouting(
       ...(datagramListener !== undefined && { datagramListener }),
       ownPorts: [...ownPorts, network.podPort],
       isClusterAddress: ranges.has,
+      isInZoneRange: (address) => rangeOwnerOf(address, networkOf(store.view)) !== undefined,
       forwarder: createForwarder(reach, balancer, ports.clock),
       balancer,
       elsewhere,

@@ -3,7 +3,7 @@
 //   starting --hostPeer--> ready --SIGTERM, SIGINT--> stopping --> exit 0
 //       |                    |                           └--second signal--> exit at once
 //       └--refused--> exit 1 └--the peer left--> exit 0, a part failed for good--> exit 1
-//   starting <--its replica was fenced-- starting, ready
+//   starting <--its replica was fenced, or safe mode is over-- starting, ready
 
 import { setTimeout as delay } from 'node:timers/promises';
 import type { HostedPeer, HostOptions } from '../../actors/index.ts';
@@ -46,8 +46,11 @@ const onInterrupt = (signal: AbortSignal): Promise<'interrupted'> =>
   });
 
 /** The peer may continue as a new replica, so it is started again. */
-const isFenced = (error: unknown): error is SkeinError =>
+const isFenced = (error: unknown): boolean =>
   error instanceof SkeinError && error.details['reason'] === 'fenced';
+
+const isSafeModeOver = (error: unknown): boolean =>
+  error instanceof SkeinError && error.details['reason'] === 'safe-mode';
 
 async function host(invocation: Invocation, address: string | undefined): Promise<number> {
   const { terminal } = invocation;
@@ -71,17 +74,17 @@ async function host(invocation: Invocation, address: string | undefined): Promis
 }
 
 async function hostUntilEnd(invocation: Invocation, options: HostOptions): Promise<number> {
-  for (let restarts = 0; ; restarts++) {
+  for (let restarts = 0; ;) {
     try {
       return await hostOnce(invocation, options);
     } catch (error) {
-      if (!isFenced(error) || restarts >= RESTARTS_LIMIT) throw error;
-      options.log.warn('this peer starts again', { why: error.message });
+      if (!isSafeModeOver(error) && (!isFenced(error) || restarts++ >= RESTARTS_LIMIT)) throw error;
+      options.log.warn('this peer starts again', { why: (error as Error).message });
     }
   }
 }
 
-/** Runs the peer until it is stopped or fails. Throws an error that `isFenced` recognises when it must start again. */
+/** Runs the peer until it is stopped or fails. Throws if it is fenced or its safe mode is over. */
 async function hostOnce({ args, terminal }: Invocation, options: HostOptions): Promise<number> {
   if (terminal.interrupted.aborted) return EXIT.done;
   const interrupted = onInterrupt(terminal.interrupted);
@@ -100,7 +103,7 @@ async function hostOnce({ args, terminal }: Invocation, options: HostOptions): P
   }
   await hosted.stop();
   if (end === undefined) return EXIT.done;
-  if (isFenced(end)) throw end;
+  if (isFenced(end) || isSafeModeOver(end)) throw end;
   throw refused(`This peer had to end: ${end.message}`);
 }
 

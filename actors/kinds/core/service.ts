@@ -5,6 +5,7 @@ import type { KindDefinition } from '../kind-definition.ts';
 import { formatSelector, selectorOfLabels } from '../values/label-selectors.ts';
 import { labelProblems } from '../rules/name-rules.ts';
 import { ageColumn, column, nameColumn, wideColumn } from '../columns.ts';
+import { validateServiceSize } from './service-size.ts';
 import {
   isExternal,
   isHealthChecked,
@@ -48,7 +49,11 @@ export const serviceKind: KindDefinition<'Service'> = {
       setDefaults(service.spec);
     },
     validate: validateService,
-    validateUpdate: validateServiceUpdate,
+    validateCreate: (service) => validateServiceSize(service),
+    validateUpdate: (next, old) => [
+      ...validateServiceUpdate(next, old),
+      ...validateServiceSize(next, old),
+    ],
     hasStatus: true,
     countsGenerations: false,
     prepareCreate: (service) => {

@@ -14,6 +14,33 @@ import { oneOf, portNumberOrName, validateLabelSelector } from '../rules/field-r
 type Errors = readonly FieldError[];
 
 const POLICY_TYPES = ['Egress', 'Ingress'];
+/** The most rules, and the most peers with selectors, in one policy. Each is evaluated against the cluster's pods. */
+const POLICY_LIMIT = 1_000;
+
+function sizesOf({ spec }: Readonly<NetworkPolicy>): Readonly<Record<string, number>> {
+  const { ingress = [], egress = [] } = spec ?? {};
+  const peers = [
+    ...ingress.flatMap(({ from }) => from ?? []),
+    ...egress.flatMap(({ to }) => to ?? []),
+  ];
+  return {
+    rules: ingress.length + egress.length,
+    'peers with selectors': peers.filter(({ ipBlock }) => ipBlock === undefined).length,
+  };
+}
+
+/** A stored policy that is above a limit may stay as large as it is. */
+export function validatePolicySize(
+  next: Readonly<NetworkPolicy>,
+  old: Readonly<NetworkPolicy> = {},
+): Errors {
+  const before = sizesOf(old);
+  return Object.entries(sizesOf(next))
+    .filter(([what, count]) => count > Math.max(POLICY_LIMIT, before[what]!))
+    .map(([what, count]) =>
+      forbidden('spec', `has ${count} ${what}, and may have ${POLICY_LIMIT}: split the policy`),
+    );
+}
 
 export function validateNetworkPolicy({ spec }: Readonly<NetworkPolicy>): Errors {
   const { podSelector, ingress = [], egress = [], policyTypes = [] } = spec ?? {};
@@ -73,14 +100,15 @@ function validatePeer(peer: Readonly<NetworkPolicyPeer>, path: string): Errors {
   const errors = given.flatMap(([field, selector]) =>
     validateLabelSelector(`${path}.${field}`, selector),
   );
-  if (ipBlock !== undefined) errors.push(...validateBlock(ipBlock, `${path}.ipBlock`));
-  if (ipBlock === undefined && given.length === 0) {
-    errors.push(required(path, 'must specify a peer'));
+  if (ipBlock === undefined) {
+    return given.length === 0 ? [required(path, 'must specify a peer')] : errors;
   }
-  if (ipBlock !== undefined && given.length > 0) {
-    errors.push(forbidden(path, 'may not specify both ipBlock and another peer'));
-  }
-  return errors;
+  const both = forbidden(path, 'may not specify both ipBlock and another peer');
+  return [
+    ...errors,
+    ...validateBlock(ipBlock, `${path}.ipBlock`),
+    ...(given.length > 0 ? [both] : []),
+  ];
 }
 
 function validateBlock({ cidr, except = [] }: Readonly<IPBlock>, path: string): Errors {

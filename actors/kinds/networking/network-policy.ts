@@ -4,7 +4,7 @@ import type { NetworkPolicy } from 'kubernetes-types/networking/v1.d.ts';
 import type { KindDefinition } from '../kind-definition.ts';
 import { subdomainProblems } from '../rules/name-rules.ts';
 import { ageColumn, column, nameColumn, selectorText } from '../columns.ts';
-import { validateNetworkPolicy } from './network-policy-validation.ts';
+import { validateNetworkPolicy, validatePolicySize } from './network-policy-validation.ts';
 
 export const networkPolicyKind: KindDefinition<'NetworkPolicy'> = {
   names: {
@@ -31,7 +31,8 @@ export const networkPolicyKind: KindDefinition<'NetworkPolicy'> = {
     nameProblems: subdomainProblems,
     setDefaults,
     validate: validateNetworkPolicy,
-    validateUpdate: () => [],
+    validateCreate: (policy) => validatePolicySize(policy),
+    validateUpdate: validatePolicySize,
     hasStatus: false,
     countsGenerations: true,
   },

@@ -1,6 +1,7 @@
 // IP addresses and ranges (`10.0.0.0/8`): parsing, and one canonical form for each address.
 
 import ipaddr from 'ipaddr.js';
+import { byStart, intervalOf } from './address-intervals.ts';
 import { isIpAddress, withoutLeadingZeros } from './ip-addresses.ts';
 
 export type Address = ipaddr.IPv4 | ipaddr.IPv6;
@@ -53,11 +54,15 @@ export function widestRanges(texts: readonly string[]): readonly string[] {
       return range === undefined ? [] : [[formatCidr(range), range] as const];
     }),
   );
-  return [...ranges].flatMap(([text, inner]) =>
-    [...ranges].some(([other, outer]) => other !== text && cidrContains(outer, inner))
-      ? []
-      : [text],
-  );
+  const sorted = [...ranges]
+    .map(([text, range]) => ({ text, family: range.address.kind(), ...intervalOf(range) }))
+    .sort(byStart);
+  const covered = { ipv4: -1n, ipv6: -1n };
+  for (const { text, family, last } of sorted) {
+    if (last <= covered[family]) ranges.delete(text);
+    else covered[family] = last;
+  }
+  return [...ranges.keys()];
 }
 
 /** The address of a range without the bits beyond the prefix. */

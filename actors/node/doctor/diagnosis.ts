@@ -23,6 +23,7 @@ import { portCheck } from './checks/port-check.ts';
 import { probeCheck, sandboxCheck } from './checks/probe-check.ts';
 import { receiverCheck } from './checks/receiver-check.ts';
 import { roomCheck } from './checks/room-check.ts';
+import { safeModeCheck } from './checks/safe-mode-check.ts';
 import { silenceCheck } from './checks/silence-check.ts';
 import { singleWriterCheck } from './checks/single-writer-check.ts';
 import { versionCheck } from './checks/version-check.ts';
@@ -52,6 +53,7 @@ const machineChecks: readonly Check[] = [
 ];
 
 const checks: readonly Check[] = [
+  safeModeCheck,
   zoneCheck,
   silenceCheck,
   probeCheck,

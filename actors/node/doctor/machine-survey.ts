@@ -12,6 +12,8 @@ export const machineSchema = z.object({
   engines: z.array(z.string().max(64)).max(8),
   /** The sockets of container engines that exist, and whether anything listens there. */
   sockets: z.array(z.object({ path, answers: z.boolean() })).max(8),
+  /** Why the peer is in safe mode; absent when it is not. */
+  safeMode: z.string().max(1_024).optional(),
   /** Why pods run as processes although nobody chose that, and whether the peer is a service. */
   noEngine: z.object({ why: z.string().max(1_024), isService: z.boolean() }).optional(),
   /** The configurations of pod networks (CNI), and whether their directory contains any programs. */

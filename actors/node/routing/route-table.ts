@@ -4,6 +4,7 @@
 
 import { API_SERVICE } from '../../objects/cluster-addresses.ts';
 import { canonicalAddress, widestRanges } from '../../kinds/values/cidr.ts';
+import { sourceRangeTexts } from '../../kinds/core/service-size.ts';
 import { specialIpProblems } from '../../kinds/values/ip-addresses.ts';
 import { sameValue } from '../../kinds/rules/field-rules.ts';
 import type { Stored } from '../../kinds/kinds.ts';
@@ -12,6 +13,9 @@ import type { Candidate, Here } from './services/endpoint-choice.ts';
 
 /** How long clients stay where a Service says nothing of it, as Kubernetes has it. */
 export const USUAL_STAY_SECONDS = 10_800;
+
+/** No client has this address. */
+const NOBODY = '255.255.255.255/32';
 
 /** A ready pod behind a port. */
 export interface PodEndpoint {
@@ -100,6 +104,11 @@ export function routesOf(
   const { namespace = '', name = '' } = service.metadata ?? {};
   // Load balancers ask once for the whole Service.
   const asked = ports.findIndex(({ protocol }) => protocol !== 'SCTP');
+  const frontends = {
+    addresses: addressesOf(spec.externalIPs ?? []),
+    balancers: balancersOf(service),
+    sources: sourceRangesOf(service),
+  };
   return ports.map(({ name: portName = '', port, nodePort, protocol = 'TCP' }, index) => {
     const found = slices.flatMap((slice) => candidatesOf(service, slice, portName, outlook));
     const candidates = joinFamilies(found);
@@ -121,9 +130,7 @@ export function routesOf(
       staySeconds: spec.sessionAffinityConfig?.clientIP?.timeoutSeconds ?? USUAL_STAY_SECONDS,
       endpoints: isInnerLocal ? here : all,
       outside: {
-        addresses: addressesOf(spec.externalIPs ?? []),
-        balancers: balancersOf(service),
-        sources: sourceRangesOf(service),
+        ...frontends,
         isLocal,
         endpoints: isLocal ? here : all,
         healthPort: isLocal && index === asked ? spec.healthCheckNodePort : undefined,
@@ -146,12 +153,11 @@ const addressesOf = (texts: readonly string[]): readonly string[] => [
   ...new Set(texts.flatMap((text) => canonicalAddress(text) ?? [])),
 ];
 
-/** The annotation counts where the field is empty, as in Kubernetes. */
-function sourceRangesOf({ metadata, spec }: Stored<'Service'>): readonly string[] {
-  const ranges = spec?.loadBalancerSourceRanges ?? [];
-  const annotated =
-    metadata?.annotations?.['service.beta.kubernetes.io/load-balancer-source-ranges'];
-  return widestRanges(ranges.length > 0 ? ranges : (annotated?.match(/[^,\s]+/g) ?? []));
+function sourceRangesOf(service: Stored<'Service'>): readonly string[] {
+  const texts = sourceRangeTexts(service);
+  const sources = widestRanges(texts);
+  // An empty list admits everybody, so one that cannot be read must not become empty.
+  return sources.length === 0 && texts.length > 0 ? [NOBODY] : sources;
 }
 
 /** A load balancer of mode `Proxy` has connections of its own, which must come from it. */

@@ -14,6 +14,7 @@ import { servedClassOf } from '../ingress/ingress-classes.ts';
 import type { ObjectView } from '../objects.ts';
 import { storeKey } from '../store/object-keys.ts';
 import { readOrigin } from '../zones/origins.ts';
+import { rangeOwnerOf } from './foreign-addresses.ts';
 import { isLeftToOthers } from './load-balancing.ts';
 import { networkOf } from './zone-network.ts';
 
@@ -36,6 +37,8 @@ export interface PortClaim {
   /** Of a `loadBalancer`: whether its status lists no address, and the addresses if its policy is `Local`. */
   readonly isPending?: boolean;
   readonly localAddresses?: readonly string[];
+  /** Of an `address`: the range of the zone that it is in. Such a claim never gets its port. */
+  readonly rangeOwner?: string;
   readonly kind: KindId;
   readonly namespace: string;
   readonly name: string;
@@ -70,10 +73,15 @@ export function serviceClaims(service: Stored<'Service'>, records: StoreView): P
   const listed = (service.status?.loadBalancer?.ingress ?? []).flatMap((entry) =>
     (entry as { readonly ipMode?: string }).ipMode === 'Proxy' ? [] : (entry.ip ?? []),
   );
-  const isOnMachines = isBalancedHere(service, records) && networkOf(records).pool.length === 0;
-  const addresses = [...externalIPs, ...(isOnMachines ? [] : listed)].flatMap(
-    (text) => canonicalAddress(text) ?? [],
-  );
+  const network = networkOf(records);
+  const isOnMachines = isBalancedHere(service, records) && network.pool.length === 0;
+  const balancers = new Set(listed);
+  const addresses = [...externalIPs, ...(isOnMachines ? [] : listed)].flatMap((text) => {
+    const address = canonicalAddress(text);
+    if (address === undefined) return [];
+    const rangeOwner = balancers.has(text) ? undefined : rangeOwnerOf(address, network);
+    return { address, ...(rangeOwner !== undefined && { rangeOwner }) };
+  });
   const state =
     externalTrafficPolicy === 'Local'
       ? { localAddresses: listed }
@@ -82,7 +90,7 @@ export function serviceClaims(service: Stored<'Service'>, records: StoreView): P
     const claim = { ...source, claimant, protocol, port };
     return [
       ...(isOnMachines ? [{ ...claim, ...state, type: 'loadBalancer' } as const] : []),
-      ...addresses.map((address) => ({ ...claim, type: 'address', address }) as const),
+      ...addresses.map((address) => ({ ...claim, type: 'address', ...address }) as const),
       ...(nodePort ? [{ ...claim, type: 'nodePort', port: nodePort } as const] : []),
     ];
   });

@@ -33,6 +33,7 @@ export function portTableOf(
   const ticketOf = (claim: PortClaim): number => tickets.get(claimKey(claim)) ?? 0;
   const contested = new Map<string, PortClaim[]>();
   for (const claim of claims) {
+    if (claim.rangeOwner !== undefined) continue;
     const key = portKey(claim);
     (contested.get(key) ?? contested.set(key, []).get(key)!).push(claim);
   }

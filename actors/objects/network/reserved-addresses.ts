@@ -43,6 +43,10 @@ const reservedBy = ({ metadata }: Readonly<Node>): readonly string[] =>
     .flatMap((text) => parseAddress(text) ?? [])
     .map(formatAddress);
 
+/** Of all machines. No Service can have one of them as an external IP. */
+export const reservedAddresses = (view: Pick<ObjectView, 'list'>): ReadonlySet<string> =>
+  new Set(view.list('Node').flatMap(reservedBy));
+
 /** By address, why no Service can have it: `is the address of peer-1`. */
 export const takenByMachines = (view: Pick<ObjectView, 'list'>): ReadonlyMap<string, string> =>
   new Map(

@@ -31,6 +31,8 @@ export const placesIn = (directory: string) => ({
   broughtVolumes: join(directory, 'brought-volumes.json'),
   /** The result of the last `skein doctor --probe`. */
   probe: join(directory, 'probe.json'),
+  /** How the present run is going, by which the next start tells a crash loop. */
+  run: join(directory, 'run.json'),
   kubeconfig: join(directory, 'kubeconfig'),
 });
 

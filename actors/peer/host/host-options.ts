@@ -119,7 +119,8 @@ export interface HostedPeer {
   readonly kubeconfig: string;
   /**
    * Resolves when this peer must end. There is no error if it left the cluster. Otherwise it was removed, or a part of
-   * it failed for good. If `isFenced` holds for the error, it must start again at once.
+   * it failed for good. If `isFenced` holds for the error, it must start again at once. So it must if the
+   * error's `details.reason` is `safe-mode`: a normal start is due.
    */
   readonly ended: Promise<Error | undefined>;
   /** Hands over leadership and closes. Membership, vote and pods stay, but a removed peer also ends its pods. */

@@ -75,6 +75,7 @@ export function machinePorts({
   drivers,
   logs,
   address,
+  crashRecord,
 }: Prepared): MachineSide {
   const { segmentBytes, staticPods, deviceDrivers, dataDirectory, priceFile } = options;
   const deviceLog = options.log.child({ part: 'devices' });
@@ -86,6 +87,7 @@ export function machinePorts({
     random,
     log: options.log,
     dispatcher: createImmediateDispatcher(),
+    processing: crashRecord.processing,
     mesh: {
       signer: createPeerSigner(identity),
       addressBook: createFileAddressBook(places.addressBook, options.log),

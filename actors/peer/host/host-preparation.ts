@@ -10,6 +10,8 @@ import { createIssuer } from '../../zone/admission/issuer.ts';
 import type { AuditDesk } from '../../api/audit/audit-trail.ts';
 import { openAudit } from '../../api/audit/places/open-audit.ts';
 import { networksInUse } from '../../node/routing/networks/machine-networks.ts';
+import { openCrashRecord } from './crash-record.ts';
+import type { CrashRecord } from './crash-record.ts';
 import { lockData, placesIn } from './host-data.ts';
 import { hostDrivers } from './host-drivers.ts';
 import type { HostDrivers } from './host-drivers.ts';
@@ -45,6 +47,7 @@ export interface Prepared {
   readonly apiPort: number;
   readonly api: string;
   readonly audit: AuditDesk | undefined;
+  readonly crashRecord: CrashRecord;
   readonly unlock: () => Promise<void>;
 }
 
@@ -100,6 +103,7 @@ export async function prepare(given: HostOptions): Promise<Prepared> {
       log: options.log,
     });
     const apiHost = reachableHost(options.apiListen.host);
+    const crashRecord = openCrashRecord(places.run, clock);
     return {
       options,
       clock,
@@ -119,7 +123,9 @@ export async function prepare(given: HostOptions): Promise<Prepared> {
       apiPort,
       api: `https://${apiHost}:${apiPort}`,
       audit,
+      crashRecord,
       unlock: async () => {
+        crashRecord.close();
         await audit?.close();
         await unlock();
       },

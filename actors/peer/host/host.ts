@@ -1,7 +1,7 @@
 // Starts a peer on a real machine: finds or makes its membership, opens its ports, composes it over real adapters.
 
 import { isFenced } from '../../../consensus/index.ts';
-import { ok, SkeinError } from '../../../runtime/index.ts';
+import { failed, SkeinError } from '../../../runtime/index.ts';
 import { ensureAdminKubeconfig } from '../../zone/admission/file-kubeconfig.ts';
 import type { KubeconfigPlace } from '../../zone/admission/file-kubeconfig.ts';
 import { parsePeer, peerKey, rightsOf } from '../../zone/admission/records.ts';
@@ -22,25 +22,20 @@ import type { HostedPeer, HostOptions } from './host-options.ts';
 import { evictThrough, leaveZone } from '../leaving.ts';
 import { endLeftWork } from './left-work.ts';
 import { createMemberTransport } from './host-transport.ts';
-import { metricsResources } from '../resources/metrics-resources.ts';
 import { startPeer } from '../peer.ts';
 import type { Peer } from '../peer.ts';
-import type { OpenedParts, PeerParts } from '../peer-parts.ts';
+import type { PeerParts } from '../peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
 import { scheduledBackups } from '../backup/scheduled-backups.ts';
-import type { BackupSource } from '../backup/backup-source.ts';
-import { backupSchedules } from '../resources/skein-backup-schedules.ts';
-import { backups } from '../resources/skein-backups.ts';
-import { skeinResources } from '../resources/skein-resources.ts';
-import { createUsageCollection } from '../../node/telemetry/usage-collection.ts';
 import { version } from '../version.ts';
 import { federateOnStart, federationPorts, otherZones, zonePass } from './zone-tying.ts';
-import { zoneResources } from './zone-resources.ts';
 import { prepare } from './host-preparation.ts';
 import { warnOfOtherRanges } from './host-ranges.ts';
 import type { Prepared } from './host-preparation.ts';
 import { mayMakeTokens } from './token-right.ts';
 import { watchForTwin } from './twin-watch.ts';
+import { safeModeReason } from '../safe-mode/crash-history.ts';
+import { backupSource, resourcesOf } from './host-resources.ts';
 import { machinePorts } from './host-ports.ts';
 
 /** How long API requests in progress may still take when the peer stops. */
@@ -56,13 +51,16 @@ export async function hostPeer(options: HostOptions): Promise<HostedPeer> {
   try {
     return await run(prepared);
   } catch (error) {
+    // A SkeinError is a refusal with a remedy, which safe mode would not cure.
+    if (!(error instanceof SkeinError)) prepared.crashRecord.failed(String(error));
     await prepared.unlock();
     throw error;
   }
 }
 
 async function run(prepared: Prepared): Promise<HostedPeer> {
-  const { options, clock, random, kept } = prepared;
+  const { options, clock, random, kept, crashRecord } = prepared;
+  const { safeMode } = crashRecord;
   const credentials = kept.current();
   let end: (error: Error | undefined) => void = () => undefined;
   const ended = new Promise<Error | undefined>((resolve) => (end = resolve));
@@ -160,6 +158,7 @@ async function run(prepared: Prepared): Promise<HostedPeer> {
     },
     onFailure: (path, error) => {
       options.log.error('a part of this peer failed for good', { path, why: error.message });
+      if (!isFenced(error)) crashRecord.failed(`${path}: ${error.message}`);
       end(isFenced(error) ? error : new Error(`${path}: ${error.message}`, { cause: error }));
       failing.abort();
       // The start may wait for something that can never happen now.
@@ -168,6 +167,10 @@ async function run(prepared: Prepared): Promise<HostedPeer> {
   };
 
   const leave = async (parts: PeerParts) => {
+    if (safeMode !== undefined) {
+      const sentence = `${credentials.name} is in safe mode and cannot stop its pods: use skein peers remove`;
+      return failed(new SkeinError('unavailable', sentence));
+    }
     membership.isLeaving = true;
     const left = await leaveZone(
       credentials.name,
@@ -184,6 +187,10 @@ async function run(prepared: Prepared): Promise<HostedPeer> {
     return left;
   };
 
+  if (safeMode !== undefined) {
+    const retrySeconds = safeMode.retryAfterMs / 1_000;
+    options.log.error('starting in safe mode', { why: safeModeReason(safeMode), retrySeconds });
+  }
   const peer = await startPeer(
     {
       name: credentials.name,
@@ -195,6 +202,7 @@ async function run(prepared: Prepared): Promise<HostedPeer> {
       isFounder: credentials.founding !== undefined,
       isWitness: credentials.isWitness === true,
       hasControllers: options.hasControllers !== false,
+      safeMode,
       introductions: credentials.introductions,
       api: prepared.api,
       onParts: async (parts) => {
@@ -280,6 +288,11 @@ async function run(prepared: Prepared): Promise<HostedPeer> {
     release();
     throw error;
   }
+  crashRecord.ready();
+  if (safeMode !== undefined) {
+    const over = new SkeinError('stopped', 'safe mode is over', { reason: 'safe-mode' });
+    stops.push(clock.setTimer(safeMode.retryAfterMs, () => end(over)).cancel);
+  }
   return hosted(prepared, peer, server, { ended, release, mustEndPods: () => membership.isOver });
 }
 
@@ -295,52 +308,6 @@ function kubeconfigPlace(
   const { cluster, name } = kept.current();
   const apiAuthority = trustedApis(admission.cluster());
   return { path: places.kubeconfig, cluster, name, server: api, apiAuthority };
-}
-
-const backupSource = (
-  { kept, clock }: Prepared,
-  { authority }: HostAdmission,
-  parts: OpenedParts,
-): BackupSource => ({ parts, zone: kept.current().zone, authority, clock });
-
-function resourcesOf(
-  prepared: Prepared,
-  admission: HostAdmission,
-  parts: PeerParts,
-  leave: () => ReturnType<typeof leaveZone>,
-) {
-  const { name, zone } = prepared.kept.current();
-  const usage = createUsageCollection({ ...parts, clock: prepared.clock });
-  const own = skeinResources(parts, {
-    clock: prepared.clock,
-    name,
-    zone,
-    version,
-    createToken: admission.createToken,
-    tokens: admission.tokens,
-    revokeToken: admission.revokeToken,
-    removePeer: admission.remove,
-    rotation: admission.rotation,
-    wishRotation: admission.wishRotation,
-    createBearer: async ({ user, groups, ttlMs }) => {
-      const expiresAtMs = prepared.clock.wallMs() + ttlMs;
-      const signed = await admission.signBearer({ user, groups, expiresAtMs });
-      return signed.ok ? ok({ token: signed.value, expiresAtMs }) : signed;
-    },
-    leave,
-  });
-  const holderApi = () =>
-    admission
-      .holders()
-      .map((peer) => parts.mesh.member(peer))
-      .find((member) => member?.status === 'alive' && member.facts.api !== undefined)?.facts.api;
-  return [
-    ...own,
-    backups({ ...backupSource(prepared, admission, parts), holderApi, log: prepared.options.log }),
-    backupSchedules({ store: parts.store, clock: prepared.clock }),
-    ...zoneResources(prepared, parts),
-    ...metricsResources({ view: parts.objects.view, usage }),
-  ];
 }
 
 function hosted(

@@ -17,6 +17,7 @@ import {
   WORKLOAD_GRACE_MS,
 } from '../../objects/network/port-order.ts';
 import type { PortTable } from '../../objects/network/port-table.ts';
+import { reservedAddresses } from '../../objects/network/reserved-addresses.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import { NO_PLAN } from '../duties/controller.ts';
 import type { Moment, Note, Plan } from '../duties/controller.ts';
@@ -47,9 +48,15 @@ function conflictOf(
   table: PortTable,
   view: ObjectView,
   peerPorts: readonly number[],
+  reserved: ReadonlySet<string>,
 ): string | undefined {
   const { claimant, type, port, protocol } = claim;
   const name = `port ${port}/${protocol}`;
+  const isReserved = type === 'address' && reserved.has(claim.address!);
+  if (claim.rangeOwner !== undefined || isReserved) {
+    const owner = claim.rangeOwner ?? 'a router or the network of a machine';
+    return `${claim.address} belongs to ${owner}, and has no effect as an external IP: choose another address`;
+  }
   if (peerPorts.includes(port) && type !== 'hostNetwork')
     return `${name} belongs to the peers: choose another port`;
   if (type === 'address' && isSshOfMachine(view, claim.address!, port)) {
@@ -70,15 +77,17 @@ const conflictNotes = (
   table: PortTable,
   view: ObjectView,
   peerPorts: readonly number[],
-): readonly Note[] =>
-  table.claims.flatMap((claim) => {
+): readonly Note[] => {
+  const reserved = reservedAddresses(view);
+  return table.claims.flatMap((claim) => {
     const { kind, namespace, name } = claim;
-    const message = conflictOf(claim, table, view, peerPorts);
+    const message = conflictOf(claim, table, view, peerPorts, reserved);
     const about = message === undefined ? undefined : view.get(kind, namespace, name);
     return about === undefined
       ? []
       : { kind, about, type: 'Warning', reason: 'PortInUse', message: message! };
   });
+};
 
 /** An Event for each claim that waits, unless it has one already. */
 export function planConflictEvents(

@@ -53,6 +53,9 @@ export interface NodeSelf {
 /** The annotation with this peer's range of loopback addresses. */
 export const LOOPBACK_RANGE_KEY = 'skein.dev/loopback-range';
 
+/** Keeps new pods away from a peer in safe mode. Its next normal start removes the taint. */
+export const SAFE_MODE_TAINT: Taint = { key: 'skein.dev/safe-mode', effect: 'NoSchedule' };
+
 /** The Node of a starting peer. What others manage stays unchanged: cordon, other labels, NotReady. */
 export function nodeObject(
   self: NodeSelf,
@@ -118,10 +121,10 @@ function ownLabels(self: NodeSelf): Readonly<Record<string, string>> {
 /** The peer's taints replace those with the same key and effect; others stay. */
 function taintsOf(self: NodeSelf, existing: Stored<'Node'> | undefined): { taints?: Taint[] } {
   const isOwn = ({ key, effect }: Taint): boolean =>
-    self.taints.some((own) => own.key === key && own.effect === effect);
+    [...self.taints, SAFE_MODE_TAINT].some((own) => own.key === key && own.effect === effect);
   const others = (existing?.spec?.taints ?? []).filter((taint) => !isOwn(taint));
   const taints = [...others, ...self.taints];
-  return taints.length === 0 ? {} : { taints };
+  return taints.length === 0 && existing?.spec?.taints === undefined ? {} : { taints };
 }
 
 /** After the Node was created, only the leader changes its Ready condition. A new Node starts as ready. */

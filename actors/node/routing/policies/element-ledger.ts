@@ -11,6 +11,8 @@ export interface ElementLedger {
   /** The sets are gone, with all that is in them. */
   readonly forget: (sets: ReadonlySet<string>) => void;
   readonly owners: () => Iterable<string>;
+  /** The number of elements in all sets. */
+  readonly size: () => number;
 }
 
 const nameOf = ({ in: set, key }: Element): string => `${set} ${key}`;
@@ -52,5 +54,6 @@ export function createElementLedger(): ElementLedger {
       }
     },
     owners: () => [...owned.keys()],
+    size: () => ownerOf.size,
   };
 }

@@ -7,19 +7,21 @@
 import type { PacketChange } from '../packets/packet-rules.ts';
 import { createElementLedger } from './element-ledger.ts';
 import type { Element } from './element-ledger.ts';
-import {
-  labelsOfNamespace,
-  policiesOfCluster,
-  policiesOfNamespace,
-  traitsOf,
-} from './policies-in-view.ts';
-import { chainsOf } from './policy-chains.ts';
-import type { AddressSet, Chain } from './policy-chains.ts';
+import { createChainPlanner } from './pod-chains.ts';
+import type { PodChainOptions, PodChains } from './pod-chains.ts';
+import { labelsOfNamespace, traitsOf } from './policies-in-view.ts';
 import { CLOSED, FROM_POD, SAME_POD, TO_POD } from './policy-part.ts';
-import { holdsOf, inSet, machinesIn, ofOwnPods, podsIn, seenAddresses } from './set-members.ts';
-import type { SeenFrom } from './set-members.ts';
-import type { Direction } from './traffic-policy.ts';
-import { covering } from './verdict.ts';
+import type { AddressSet } from './rule-matches.ts';
+import {
+  countMembers,
+  holdsOf,
+  inSet,
+  machinesIn,
+  ofOwnPods,
+  podsIn,
+  seenAddresses,
+} from './set-members.ts';
+import type { Direction, TrafficPolicy } from './traffic-policy.ts';
 
 /** What has changed since the last time. */
 export interface PolicyNews {
@@ -39,6 +41,8 @@ export interface KernelPolicies {
   readonly hasSets: () => boolean;
   /** Whether this pod of this machine is under a policy. */
   readonly isCovered: (uid: string) => boolean;
+  /** The policies that only isolate their pods here, because their rules do not fit the budget. */
+  readonly overBudget: () => ReadonlySet<TrafficPolicy>;
 }
 
 const DIRECTIONS: readonly (readonly [Direction, string])[] = [
@@ -46,23 +50,27 @@ const DIRECTIONS: readonly (readonly [Direction, string])[] = [
   ['in', TO_POD],
 ];
 const MACHINES = 'machines';
+const RECOUNT_GROWTH = 1.1;
 
-export function createKernelPolicies(options: SeenFrom): KernelPolicies {
-  const {
-    family,
-    view,
-    pods: { leaving },
-  } = options;
+export function createKernelPolicies(options: PodChainOptions): KernelPolicies {
+  const { family, view, budget = Infinity } = options;
+  const { leaving } = options.pods;
   const ledger = createElementLedger();
-  let chains: ReadonlyMap<string, Chain> = new Map();
-  let sets: ReadonlyMap<string, AddressSet> = new Map();
-  /** The first chain of each pod here that is under a policy, by uid and direction. */
-  let entries = new Map<string, string>();
+  const planChains = createChainPlanner(options);
+  let plan: PodChains = {
+    chains: new Map(),
+    sets: new Map(),
+    entries: new Map(),
+    overBudget: new Set(),
+  };
+  /** The members of each set that a policy here names, when they were last counted. */
+  let counts = new Map<string, number>();
+  let recountAbove = budget;
 
   const doorsOf = (uid: string, addresses: readonly string[]): readonly Element[] =>
     addresses.flatMap((address) => {
       const doors = DIRECTIONS.flatMap(([direction, map]): readonly Element[] => {
-        const chain = entries.get(`${uid} ${direction}`);
+        const chain = plan.entries.get(`${uid} ${direction}`);
         return chain === undefined
           ? []
           : [{ type: 'element', in: map, key: address, value: `jump ${chain}` }];
@@ -84,94 +92,78 @@ export function createKernelPolicies(options: SeenFrom): KernelPolicies {
     if (traits === undefined) return [];
     const addresses = seenAddresses(options, pod);
     if (addresses.length === 0) return [];
-    const memberships = [...sets.values()].flatMap((set) => inSet(set, traits, addresses));
+    const memberships = [...plan.sets.values()].flatMap((set) => inSet(set, traits, addresses));
     return [...memberships, ...doorsOf(uid, addresses)];
   };
 
-  /** The chains of the pods here, and which one each of them has. */
-  const rewrite = (): ReadonlyMap<string, Chain> => {
-    const found = new Map<string, Chain>();
-    const known = new Map<string, string>();
-    const ofCluster = policiesOfCluster(view);
-    entries = new Map();
-    for (const pod of [...view.podsOnNode(options.node), ...leaving.values()]) {
-      const { uid = '', namespace = '' } = pod.metadata ?? {};
-      const traits = traitsOf(pod, labelsOfNamespace(view, namespace));
-      if (traits === undefined || seenAddresses(options, pod).length === 0) continue;
-      const policies = [...ofCluster, ...policiesOfNamespace(view, namespace)];
-      for (const [direction] of DIRECTIONS) {
-        const own = covering(policies, traits, direction);
-        if (own.length === 0) continue;
-        const group = [direction, ...own.map(({ name }) => name)].join('\n');
-        if (!known.has(group)) {
-          const written = chainsOf(own, direction, family);
-          for (const chain of written) found.set(chain.name, chain);
-          known.set(group, written[0]!.name);
-        }
-        entries.set(`${uid} ${direction}`, known.get(group)!);
-      }
-    }
-    return found;
+  /** Counts only new sets, unless `counts` was cleared. */
+  const replan = (): PodChains => {
+    const known = counts;
+    counts = new Map();
+    return planChains((set) => {
+      const count = counts.get(set.name) ?? known.get(set.name) ?? countMembers(view, set, budget);
+      counts.set(set.name, count);
+      return count;
+    });
   };
 
+  const membersOf = (set: AddressSet): readonly PacketChange[] =>
+    [...('nodes' in set ? [] : podsIn(view, set))].flatMap((pod) => {
+      const traits = traitsOf(pod, labelsOfNamespace(view, pod.metadata?.namespace ?? ''));
+      if (traits === undefined) return [];
+      const elements = inSet(set, traits, seenAddresses(options, pod));
+      return elements.flatMap((element) => ledger.add(traits.uid, element));
+    });
+
   const follow = ({ areRulesNew, pods, areNodesNew }: PolicyNews): readonly PacketChange[] => {
-    const changes: PacketChange[] = [];
-    const [oldChains, oldSets, oldEntries] = [chains, sets, entries];
+    const old = plan;
+    // Pods were added since the sets were counted, and may have filled the budget.
+    const isRecounted = ledger.size() > recountAbove;
+    if (isRecounted) counts.clear();
+    if (areRulesNew || isRecounted) plan = replan();
+    const { chains, sets, entries } = plan;
     const changed = new Set(pods);
-    if (areRulesNew) {
-      chains = rewrite();
-      sets = new Map(
-        [...chains.values()].flatMap((chain) => chain.sets.map((one) => [one.name, one])),
-      );
-      for (const [name, chain] of entries)
-        if (oldEntries.get(name) !== chain) changed.add(podOf(name));
-      for (const name of oldEntries.keys()) if (!entries.has(name)) changed.add(podOf(name));
+    for (const name of plan === old ? [] : [...entries.keys(), ...old.entries.keys()]) {
+      if (entries.get(name) !== old.entries.get(name)) changed.add(podOf(name));
     }
-    const added = [...sets.values()].filter(({ name }) => !oldSets.has(name));
-    const removed = new Set([...oldSets.keys()].filter((name) => !sets.has(name)));
-    for (const set of added)
-      changes.push({ type: 'set', name: set.name, holds: holdsOf(set, family) });
-    for (const { name, rules } of chains.values()) {
-      if (!oldChains.has(name)) changes.push({ type: 'chain', name, rules });
-    }
-    if (removed.size > 0) ledger.forget(removed);
-    for (const set of added) {
-      if ('nodes' in set) continue;
-      for (const pod of podsIn(view, set.choice)) {
-        const traits = traitsOf(pod, labelsOfNamespace(view, pod.metadata?.namespace ?? ''));
-        if (traits === undefined) continue;
-        const elements = inSet(set, traits, seenAddresses(options, pod));
-        changes.push(...elements.flatMap((element) => ledger.add(traits.uid, element)));
-      }
-    }
-    if (areNodesNew || added.some((set) => 'nodes' in set)) {
-      changes.push(
-        ...ledger.replace(
-          MACHINES,
-          [...sets.values()].flatMap((set) => machinesIn(set, options)),
-        ),
-      );
-    }
-    for (const uid of changed) changes.push(...ledger.replace(uid, elementsOf(uid)));
-    for (const name of oldChains.keys())
-      if (!chains.has(name)) changes.push({ type: 'no-chain', name });
-    for (const name of removed) changes.push({ type: 'no-set', name });
+    const added = [...sets.values()].filter(({ name }) => !old.sets.has(name));
+    const removed = [...old.sets.keys()].filter((name) => !sets.has(name));
+    if (removed.length > 0) ledger.forget(new Set(removed));
+    const hasNewMachines = areNodesNew || added.some((set) => 'nodes' in set);
+    const machines = (): readonly Element[] =>
+      [...sets.values()].flatMap((set) => machinesIn(set, options));
+    const changes = [
+      added.map((set) => ({ type: 'set', name: set.name, holds: holdsOf(set, family) }) as const),
+      [...chains.values()]
+        .filter(({ name }) => !old.chains.has(name))
+        .map(({ name, rules }) => ({ type: 'chain', name, rules: rules() }) as const),
+      added.flatMap(membersOf),
+      hasNewMachines ? ledger.replace(MACHINES, machines()) : [],
+      [...changed].flatMap((uid) => ledger.replace(uid, elementsOf(uid))),
+      [...old.chains.keys()]
+        .filter((name) => !chains.has(name))
+        .map((name) => ({ type: 'no-chain', name }) as const),
+      removed.map((name) => ({ type: 'no-set', name }) as const),
+    ].flat();
+    if (isRecounted) recountAbove = Math.max(budget, ledger.size() * RECOUNT_GROWTH);
     return changes;
   };
 
   return {
     follow,
     renew: () => {
+      counts.clear();
       const first = follow({ areRulesNew: true, pods: new Set(), areNodesNew: true });
       const pods = new Set([...ledger.owners()].filter((owner) => owner !== MACHINES));
-      for (const set of sets.values()) {
+      for (const set of plan.sets.values()) {
         if ('nodes' in set) continue;
-        for (const { metadata } of podsIn(view, set.choice)) pods.add(metadata?.uid ?? '');
+        for (const { metadata } of podsIn(view, set)) pods.add(metadata?.uid ?? '');
       }
       return [...first, ...follow({ areRulesNew: false, pods, areNodesNew: false })];
     },
-    hasSets: () => sets.size > 0,
-    isCovered: (uid) => DIRECTIONS.some(([direction]) => entries.has(`${uid} ${direction}`)),
+    hasSets: () => plan.sets.size > 0,
+    overBudget: () => plan.overBudget,
+    isCovered: (uid) => DIRECTIONS.some(([direction]) => plan.entries.has(`${uid} ${direction}`)),
   };
 }
 

@@ -31,7 +31,8 @@ export function trafficPolicyOf({ metadata, spec }: Stored<'NetworkPolicy'>): Tr
   return {
     name: `networkpolicy ${namespace}/${name}`,
     tier: 'namespace',
-    covers: choiceOf({ podSelector }, namespace),
+    // A selector that cannot be read covers every pod here, and as a peer it admits none.
+    covers: { namespace, namespaces: [], pods: selectorOf(podSelector) ?? [] },
     ...(types.includes('Ingress') && { in: ingress.map(({ ports, from }) => rule(ports, from)) }),
     ...(types.includes('Egress') && { out: egress.map(({ ports, to }) => rule(ports, to)) }),
   };
@@ -43,22 +44,25 @@ const isMissing = (list: readonly unknown[] | undefined): list is undefined | re
 
 function endOf(peer: NetworkPolicyPeer, namespace: string): readonly End[] {
   const { ipBlock } = peer;
-  if (ipBlock === undefined) return [{ type: 'pods', choice: choiceOf(peer, namespace) }];
+  if (ipBlock === undefined) {
+    const choice = choiceOf(peer, namespace);
+    return choice === undefined ? [] : [{ type: 'pods', choice }];
+  }
   const range = parseCidr(ipBlock.cidr);
   if (range === undefined) return [];
   const except = (ipBlock.except ?? []).flatMap((text) => parseCidr(text) ?? []);
-  return [{ type: 'range', range, except }];
+  const isRead = except.length === (ipBlock.except ?? []).length;
+  return isRead ? [{ type: 'range', range, except }] : [];
 }
 
 /** Without a selector for namespaces, the policy's own is meant. */
 function choiceOf(
   { podSelector, namespaceSelector }: Pick<NetworkPolicyPeer, 'podSelector' | 'namespaceSelector'>,
   namespace: string,
-): PodChoice {
-  const pods = selectorOf(podSelector ?? {}) ?? [];
-  return namespaceSelector === undefined
-    ? { namespace, namespaces: [], pods }
-    : { namespaces: selectorOf(namespaceSelector) ?? [], pods };
+): PodChoice | undefined {
+  const pods = selectorOf(podSelector ?? {});
+  const namespaces = selectorOf(namespaceSelector ?? {});
+  return pods && namespaces && { ...(namespaceSelector ? {} : { namespace }), namespaces, pods };
 }
 
 function portOf({ protocol = 'TCP', port, endPort }: NetworkPolicyPort): PortMatch {

@@ -13,11 +13,15 @@ import type { Family, PacketRules } from '../packets/packet-rules.ts';
 import type { PodWays } from '../pods/pod-ways.ts';
 import { createKernelPolicies } from './kernel-policies.ts';
 import type { KernelPolicies } from './kernel-policies.ts';
+import type { PodChainOptions } from './pod-chains.ts';
 import { addressesOfPod, CLUSTER_POLICY } from './policies-in-view.ts';
 import type { RunningPods } from './running-pods.ts';
+import type { TrafficPolicy } from './traffic-policy.ts';
 
 /** Changes within this time are handled together. */
 const SETTLE_MS = 20;
+/** How often policies over the budget are counted and reported again. Events last an hour. */
+const RECOUNT_INTERVAL_MS = 300_000;
 const FAMILIES: readonly Family[] = ['ip', 'ip6'];
 
 interface PolicyOptions {
@@ -25,6 +29,8 @@ interface PolicyOptions {
   readonly rules: PacketRules;
   readonly memory: PolicyMemory;
   readonly ways: Pick<PodWays, 'onChange'>;
+  /** Tells the owners of policies that do not fit this node's budget. */
+  readonly report: (overBudget: readonly TrafficPolicy[]) => void;
 }
 
 /** What the kernel has from this peer. It outlives a restart of the actor, as the rules do. */
@@ -39,9 +45,10 @@ export function createPolicyMemory(
   node: string,
   pods: RunningPods,
   isDirect: PodWays['isDirect'],
+  limits: Pick<PodChainOptions, 'budget' | 'processing'> = {},
 ): PolicyMemory {
   const families = FAMILIES.map((family) => {
-    const options = { family, node, view, pods, isDirect };
+    const options = { family, node, view, pods, isDirect, ...limits };
     return [family, createKernelPolicies(options)] as const;
   });
   return { node, pods, families: new Map(families) };
@@ -50,6 +57,7 @@ export function createPolicyMemory(
 export type PolicyMessage =
   | { readonly type: 'changed' }
   | { readonly type: 'settled' }
+  | { readonly type: 'recount' }
   | {
       /** A pod has these addresses, and no containers yet. */
       readonly type: 'starts';
@@ -74,15 +82,15 @@ interface PolicyState extends PolicyOptions {
   readonly news: News;
   readonly stops: readonly (() => void)[];
   isSettling: boolean;
+  reported: ReadonlySet<TrafficPolicy>;
 }
 
 export const policiesActor: Actor<PolicyMessage, PolicyState, PolicyOptions> = {
   start: (options, ctx) => {
     const news: News = { areRulesNew: false, areNodesNew: false, pods: new Set(), isTold: false };
-    const { rules, memory } = options;
-    for (const [family, policies] of memory.families) rules.change(family, policies.renew());
+    renew(options);
     const stops = follow(options, news, () => ctx.self.tell({ type: 'changed' }));
-    return { ...options, news, stops, isSettling: false };
+    return reportNew({ ...options, news, stops, isSettling: false, reported: new Set() }, ctx);
   },
   receive: (state, message, ctx) => {
     switch (message.type) {
@@ -99,6 +107,10 @@ export const policiesActor: Actor<PolicyMessage, PolicyState, PolicyOptions> = {
         state.isSettling = false;
         refresh(state);
         break;
+      case 'recount':
+        renew(state);
+        state.reported = new Set();
+        break;
       case 'starts':
         starts(state, message, ctx);
         break;
@@ -109,12 +121,31 @@ export const policiesActor: Actor<PolicyMessage, PolicyState, PolicyOptions> = {
       case 'told':
         break;
     }
-    return state;
+    return reportNew(state, ctx);
   },
   stopped: ({ stops }) => {
     for (const stop of stops) stop();
   },
 };
+
+function renew({ rules, memory }: PolicyOptions): void {
+  for (const [family, policies] of memory.families) rules.change(family, policies.renew());
+}
+
+function reportNew(state: PolicyState, ctx: Context<PolicyMessage>): PolicyState {
+  const all = policiesOverBudgetIn(state.memory);
+  const added = all.filter((policy) => !state.reported.has(policy));
+  state.reported = new Set(all);
+  if (added.length > 0) {
+    state.report(added);
+    ctx.after('recount', RECOUNT_INTERVAL_MS, { type: 'recount' });
+  }
+  return state;
+}
+
+const policiesOverBudgetIn = ({ families }: PolicyMemory): readonly TrafficPolicy[] => [
+  ...new Set([...families.values()].flatMap((policies) => [...policies.overBudget()])),
+];
 
 function starts(
   state: PolicyState,

@@ -7,8 +7,9 @@ import { matchesLabels } from '../../../kinds/values/label-selectors.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { Family } from '../packets/packet-rules.ts';
 import type { Element } from './element-ledger.ts';
-import { addressesOfPod } from './policies-in-view.ts';
-import type { AddressSet } from './policy-chains.ts';
+import { addressesOfPod, traitsOf } from './policies-in-view.ts';
+import { namedPortKey } from './rule-matches.ts';
+import type { AddressSet, PodSet } from './rule-matches.ts';
 import type { RunningPods } from './running-pods.ts';
 import type { PodChoice } from './traffic-policy.ts';
 import { isChosen } from './verdict.ts';
@@ -63,16 +64,17 @@ export function inSet(
   traits: PodTraits,
   addresses: readonly string[],
 ): readonly Element[] {
-  if ('nodes' in set || !isChosen(set.choice, traits)) return [];
+  if ('nodes' in set || !set.choices.some((choice) => isChosen(choice, traits))) return [];
+  const { ports } = set;
   const keys =
-    'port' in set
-      ? traits.ports
-          .filter(({ name, protocol }) => {
-            const { port } = set;
-            return name === port.name && (port.protocol ?? protocol) === protocol;
-          })
-          .map(({ protocol, port }) => ` . ${protocol.toLowerCase()} . ${port}`)
-      : [''];
+    ports === undefined
+      ? ['']
+      : traits.ports
+          .filter(
+            ({ name, protocol }) =>
+              ports.has(namedPortKey(name, protocol)) || ports.has(namedPortKey(name)),
+          )
+          .map(({ protocol, port }) => ` . ${protocol.toLowerCase()} . ${port}`);
   return [...new Set(keys)].flatMap((key) =>
     addresses.map(
       (address) => ({ type: 'element', in: set.name, key: `${address}${key}` }) as const,
@@ -82,10 +84,29 @@ export function inSet(
 
 export function holdsOf(set: AddressSet, family: Family): string {
   const address = family === 'ip' ? 'ipv4_addr' : 'ipv6_addr';
-  return 'port' in set ? `type ${address} . inet_proto . inet_service;` : `type ${address};`;
+  return 'ports' in set ? `type ${address} . inet_proto . inet_service;` : `type ${address};`;
 }
 
-export function podsIn(
+/** Each pod once, however many choices select it. */
+export const podsIn = (view: ObjectView, { choices }: PodSet): ReadonlySet<Stored<'Pod'>> =>
+  new Set(choices.flatMap((choice) => podsChosen(view, choice)));
+
+/** The work of filling the set: each selector, each pod that it selects, and their ports. Stops above `limit`. */
+export function countMembers(view: ObjectView, set: AddressSet, limit: number): number {
+  if ('nodes' in set) return view.list('Node').length;
+  let count = 0;
+  for (const choice of set.choices) {
+    if (count > limit) break;
+    count++;
+    for (const pod of podsChosen(view, choice)) {
+      const ports = set.ports === undefined ? 0 : (traitsOf(pod, {})?.ports.length ?? 0);
+      count += Math.max(1, Math.min(ports, set.ports?.size ?? 0));
+    }
+  }
+  return count;
+}
+
+function podsChosen(
   view: ObjectView,
   { namespace, namespaces, pods }: PodChoice,
 ): readonly Stored<'Pod'>[] {
@@ -104,7 +125,7 @@ export const machinesIn = (set: AddressSet, { family, view }: SeenFrom): readonl
     ? []
     : view
         .list('Node')
-        .filter(({ metadata }) => matchesLabels(set.nodes, metadata?.labels))
+        .filter(({ metadata }) => set.nodes.some((one) => matchesLabels(one, metadata?.labels)))
         .flatMap(({ status }) => status?.addresses ?? [])
         .filter(({ type, address }) => type.endsWith('IP') && isOf(family, address))
         .map(({ address }) => ({ type: 'element', in: set.name, key: address }));

@@ -4,6 +4,7 @@ import type { Logger } from '../../../../runtime/index.ts';
 import { isSshOfMachine } from '../../../objects/network/machine-ports.ts';
 import { podClaimant, serviceClaimant } from '../../../objects/network/port-claims.ts';
 import type { PortWatch } from '../../../objects/network/port-watch.ts';
+import { reservedAddresses } from '../../../objects/network/reserved-addresses.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { Route } from '../route-table.ts';
 import type { KernelServices } from './kernel-services.ts';
@@ -21,6 +22,8 @@ export interface PortOwnership {
   readonly ownPorts?: readonly number[];
   /** Whether an address is in the ranges of Services. */
   readonly isClusterAddress?: (address: string) => boolean;
+  /** Whether an address is in a range of the zone: of Services, of pods or of the pool. */
+  readonly isInZoneRange?: (address: string) => boolean;
   /** Absent where the kernel does not route Services. */
   readonly ports?: PortWatch;
 }
@@ -38,11 +41,22 @@ const isDenied = (
 export const contestedPorts = ({ ports }: PortOwnership): readonly number[] =>
   [...(ports?.table().contested.values() ?? [])].map(([first]) => first!.port);
 
+/** An external IP must not take the traffic of a pod, a load balancer or a router. */
+function allowedExternalIPs(
+  { view, isInZoneRange }: PortOwnership,
+  { outside: { addresses } }: Route,
+): readonly string[] {
+  if (addresses.length === 0) return addresses;
+  const reserved = reservedAddresses(view);
+  return addresses.filter((address) => !reserved.has(address) && isInZoneRange?.(address) !== true);
+}
+
 export function placesHere(options: PortOwnership, route: Route): readonly Place[] {
   const { namespace, service, protocol } = route;
   const claimant = serviceClaimant(namespace, service);
+  const outside = { ...route.outside, addresses: allowedExternalIPs(options, route) };
   return placesOf(
-    route,
+    { ...route, outside },
     [options.nodeAddress],
     (address, port) =>
       isDenied(options, claimant, { address, protocol, port }) ||

@@ -10,6 +10,13 @@ import { GATEWAY_KINDS } from '../../../../actors/objects/ingress/gateway/gatewa
 import type { Gateway } from '../../../../actors/objects/ingress/gateway/gateway-kinds.ts';
 import { portsOfOthers } from '../../../../actors/objects/ingress/ingress-standing.ts';
 import { createPortWatch } from '../../../../actors/objects/network/port-watch.ts';
+import { rangeOwnerOf } from '../../../../actors/objects/network/foreign-addresses.ts';
+import { RESERVED_KEY } from '../../../../actors/objects/network/reserved-addresses.ts';
+import {
+  FIRST_NETWORK,
+  networkKey,
+  networkOf,
+} from '../../../../actors/objects/network/zone-network.ts';
 import { objectKey, storeKey } from '../../../../actors/objects/store/object-keys.ts';
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
 import { loadBalancerController } from '../../../../actors/zone/addressing/load-balancer-controller.ts';
@@ -138,6 +145,17 @@ async function createWorld(level = 3) {
         .flatMap((route) => placesHere(here, route))
         .flatMap(({ address, port }) => (address === A ? port : []));
     },
+    externalIPs: (name: string) => {
+      const outlook = { node: 'a', isReachable: () => true, isDoubted: () => false };
+      const isInZoneRange = (ip: string) => rangeOwnerOf(ip, networkOf(store.view)) !== undefined;
+      return routesOf(view.get('Service', 'default', name)!, [], outlook)
+        .flatMap((route) =>
+          placesHere({ nodeName: 'a', nodeAddress: A, view, isInZoneRange }, route),
+        )
+        .flatMap(({ address }) => address || []);
+    },
+    setPool: (pool: readonly string[]) =>
+      set(networkKey, JSON.stringify({ ...FIRST_NETWORK, pool })),
     rivalOf: (claimant: string, port: number) =>
       ports.table().rivalOf(claimant, { address: A, protocol: 'TCP', port }),
     gatewayAddresses: () => {
@@ -261,4 +279,24 @@ describe('a port on a machine', () => {
       );
     }
   });
+});
+
+describe('an external IP', () => {
+  const owned = {
+    pod: '10.244.1.7',
+    service: '10.96.0.10',
+    pool: '192.0.2.130',
+    router: '192.0.2.254',
+  };
+  for (const [owner, address] of Object.entries(owned)) {
+    it(`has no effect but an Event if it is the address of a ${owner}`, async () => {
+      const world = await createWorld();
+      world.setPool(['192.0.2.128/29']);
+      world.put(['Node', 'c', { metadata: { annotations: { [RESERVED_KEY]: owned.router } } }], '');
+      await world.add(
+        service('thief', { ports: [{ port: 53 }], externalIPs: [address, '203.0.113.1'] }),
+      );
+      assert.deepEqual([world.externalIPs('thief'), world.told()], [['203.0.113.1'], ['thief']]);
+    });
+  }
 });

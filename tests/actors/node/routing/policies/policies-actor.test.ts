@@ -98,6 +98,7 @@ function scene() {
       rules,
       memory: createPolicyMemory(cluster.view, 'here', pods, isDirect),
       ways: { onChange: () => () => undefined },
+      report: () => assert.fail('there is no budget'),
     },
     { directive: 'restart', maxRestarts: 5, withinMs: 60_000, backoffMs: 1 },
   );

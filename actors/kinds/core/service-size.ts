@@ -1,0 +1,32 @@
+// Limits how many nftables entries one Service becomes on every node.
+
+import type { Service } from 'kubernetes-types/core/v1.d.ts';
+import { forbidden } from '../rules/field-errors.ts';
+import type { FieldError } from '../rules/field-errors.ts';
+
+/** Each port is combined with each external IP and each source range. */
+const COMBINATIONS_LIMIT = 20_000;
+
+const SOURCE_RANGES_ANNOTATION = 'service.beta.kubernetes.io/load-balancer-source-ranges';
+
+/** The annotation counts where the field is empty, as in Kubernetes. */
+export function sourceRangeTexts({ metadata, spec }: Readonly<Service>): readonly string[] {
+  const ranges = spec?.loadBalancerSourceRanges ?? [];
+  const annotated = metadata?.annotations?.[SOURCE_RANGES_ANNOTATION];
+  return ranges.length > 0 ? ranges : (annotated?.match(/[^,\s]+/g) ?? []);
+}
+
+const combinationsOf = (service: Readonly<Service>): number =>
+  (service.spec?.ports?.length ?? 0) *
+  ((service.spec?.externalIPs?.length ?? 0) + sourceRangeTexts(service).length);
+
+/** A stored Service that is above the limit may stay as large as it is. */
+export function validateServiceSize(
+  next: Readonly<Service>,
+  old: Readonly<Service> = {},
+): readonly FieldError[] {
+  const count = combinationsOf(next);
+  if (count <= Math.max(COMBINATIONS_LIMIT, combinationsOf(old))) return [];
+  const detail = `ports times external IPs and source ranges are ${count}, and may be ${COMBINATIONS_LIMIT}: list fewer, or use wider ranges`;
+  return [forbidden('spec.ports', detail)];
+}

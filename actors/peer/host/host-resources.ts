@@ -1,0 +1,61 @@
+// The resources that a peer on a real machine serves besides those of Kubernetes.
+
+import { ok } from '../../../runtime/index.ts';
+import { metricsResources } from '../resources/metrics-resources.ts';
+import type { BackupSource } from '../backup/backup-source.ts';
+import { backupSchedules } from '../resources/skein-backup-schedules.ts';
+import { backups } from '../resources/skein-backups.ts';
+import { skeinResources } from '../resources/skein-resources.ts';
+import { createUsageCollection } from '../../node/telemetry/usage-collection.ts';
+import { zoneResources } from './zone-resources.ts';
+import type { leaveZone } from '../leaving.ts';
+import type { OpenedParts, PeerParts } from '../peer-parts.ts';
+import { version } from '../version.ts';
+import type { HostAdmission } from './host-admission.ts';
+import type { Prepared } from './host-preparation.ts';
+
+export const backupSource = (
+  { kept, clock }: Prepared,
+  { authority }: HostAdmission,
+  parts: OpenedParts,
+): BackupSource => ({ parts, zone: kept.current().zone, authority, clock });
+
+export function resourcesOf(
+  prepared: Prepared,
+  admission: HostAdmission,
+  parts: PeerParts,
+  leave: () => ReturnType<typeof leaveZone>,
+) {
+  const { name, zone } = prepared.kept.current();
+  const usage = createUsageCollection({ ...parts, clock: prepared.clock });
+  const own = skeinResources(parts, {
+    clock: prepared.clock,
+    name,
+    zone,
+    version,
+    createToken: admission.createToken,
+    tokens: admission.tokens,
+    revokeToken: admission.revokeToken,
+    removePeer: admission.remove,
+    rotation: admission.rotation,
+    wishRotation: admission.wishRotation,
+    createBearer: async ({ user, groups, ttlMs }) => {
+      const expiresAtMs = prepared.clock.wallMs() + ttlMs;
+      const signed = await admission.signBearer({ user, groups, expiresAtMs });
+      return signed.ok ? ok({ token: signed.value, expiresAtMs }) : signed;
+    },
+    leave,
+  });
+  const holderApi = () =>
+    admission
+      .holders()
+      .map((peer) => parts.mesh.member(peer))
+      .find((member) => member?.status === 'alive' && member.facts.api !== undefined)?.facts.api;
+  return [
+    ...own,
+    backups({ ...backupSource(prepared, admission, parts), holderApi, log: prepared.options.log }),
+    backupSchedules({ store: parts.store, clock: prepared.clock }),
+    ...zoneResources(prepared, parts),
+    ...metricsResources({ view: parts.objects.view, usage }),
+  ];
+}

@@ -1,0 +1,58 @@
+// Starts the actors that nodes and witnesses both have: the doctor, the node lifecycle and the duties.
+
+import { doctorActor, doctorProtocol } from '../node/doctor/doctor-actor.ts';
+import type { ExtensionMemory } from '../node/doctor/extension-memory.ts';
+import type { DutyDefinition } from '../zone/duties/duty.ts';
+import type { SurveyMachine } from '../node/doctor/machine-survey.ts';
+import { watchQuorum } from './alert-work.ts';
+import { ownDuties } from './own-duties.ts';
+import { surveyPodNetwork } from './pod-network.ts';
+import { supervision } from './supervision.ts';
+import { surveyWork } from './work-survey.ts';
+import { nodeLifecycleActor } from '../zone/replication/node-lifecycle/node-lifecycle-actor.ts';
+import { silenceActor } from '../zone/replication/node-lifecycle/silence-actor.ts';
+import { surveyLogs } from './log-work.ts';
+import type { Measuring } from './measuring.ts';
+import type { PodAccess } from './node-basics.ts';
+import type { PeerOptions } from './peer-options.ts';
+import type { OpenedParts, Work } from './peer-parts.ts';
+import type { PeerPorts } from './peer-ports.ts';
+import { spawnDuties } from './peer-work.ts';
+import { safeModeReason } from './safe-mode/crash-history.ts';
+
+export function spawnActors(
+  options: PeerOptions,
+  ports: PeerPorts,
+  parts: OpenedParts,
+  work: Work | undefined,
+  duties: readonly DutyDefinition[],
+  told: {
+    readonly extensions: ExtensionMemory;
+    readonly measuring: Measuring;
+    readonly access: PodAccess | undefined;
+  },
+): void {
+  const { system, mesh, store, objects } = parts;
+  const { name, version, safeMode } = options;
+  const survey: SurveyMachine = async () => ({
+    ...(await ports.machine.survey(told.access?.driver.name)),
+    ...(safeMode !== undefined && { safeMode: safeModeReason(safeMode).slice(0, 1_024) }),
+    ...(work?.rangeTrouble !== undefined && { serviceRange: work.rangeTrouble }),
+    ...(work?.podRangeTrouble !== undefined && { podRange: work.podRangeTrouble }),
+    ...(await surveyPodNetwork(work?.podNetwork)),
+    ...(await surveyLogs(work?.logs)),
+    ...told.measuring.survey(),
+    ...(await surveyWork(name, objects.view, work)),
+  });
+  const source = { name, version, mesh, store, survey, extensions: told.extensions };
+  system.spawn(doctorProtocol.path, doctorActor, source, supervision);
+  // No other peer marks nodes while this one leads, so these two also run in safe mode, unless they crashed it.
+  if (/\b(node-lifecycle|silence)\b/.test(safeMode?.cause ?? '')) return;
+  const lifecycle = { store, objects, mesh, sparesForeignNodes: options.hasControllers === false };
+  system.spawn('node-lifecycle', nodeLifecycleActor, lifecycle, supervision);
+  const { probeKernel } = ports.mesh;
+  system.spawn('silence', silenceActor, { store, objects, mesh, probeKernel }, supervision);
+  if (safeMode !== undefined) return;
+  spawnDuties(parts, ownDuties(duties, options));
+  watchQuorum(parts, ports.api.tellReceiver);
+}

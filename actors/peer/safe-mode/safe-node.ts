@@ -1,0 +1,39 @@
+// What a node runs in safe mode instead of its work. It starts and stops no pod, and writes no kernel rule.
+
+import { takePlace } from '../../node/containers/node-status/node-registration.ts';
+import { endpointHealthActor } from '../../node/telemetry/endpoint-health-actor.ts';
+import { openPodAccess, registrationOf } from '../node-basics.ts';
+import type { PodAccess } from '../node-basics.ts';
+import type { PeerOptions } from '../peer-options.ts';
+import type { OpenedParts } from '../peer-parts.ts';
+import type { PeerPorts } from '../peer-ports.ts';
+import { supervision } from '../supervision.ts';
+import type { SafeMode } from './crash-history.ts';
+import { safeModeActor } from './safe-mode-actor.ts';
+
+/** Resolves with undefined if the peer ended before. */
+export async function startSafeNode(
+  { name: node }: PeerOptions,
+  safeMode: SafeMode,
+  ports: PeerPorts,
+  parts: OpenedParts,
+  signal: AbortSignal,
+): Promise<PodAccess | undefined> {
+  const { system, mesh, objects } = parts;
+  const self = { name: node, peerId: mesh.self };
+  const place = await takePlace(registrationOf(ports, parts, signal), self);
+  if (place === undefined) return undefined;
+  mesh.setFacts({ nodeAddress: place.nodeAddress });
+  const driver = ports.pods.createDriver(place.loopbackRange);
+  const health = system.spawn(
+    'endpoint-health',
+    endpointHealthActor,
+    { node, view: objects.view, mesh, current: Promise.resolve(), engine: Promise.resolve() },
+    supervision,
+  );
+  const tellRunning = (uid: string, isServing: boolean): void =>
+    health.tell({ type: 'serves', uid, isServing });
+  const options = { node, safeMode, objects, driver, tellRunning };
+  system.spawn('safe-mode', safeModeActor, options, supervision);
+  return openPodAccess(node, parts, driver);
+}
