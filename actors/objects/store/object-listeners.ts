@@ -1,6 +1,7 @@
 // Notifies listeners of changed objects, by kind.
 
 import type { KindId } from '../../kinds/kinds.ts';
+import { formatObjectKey } from './object-keys.ts';
 import type { ObjectChange, ObjectView } from '../objects.ts';
 
 export interface ObjectListeners {
@@ -14,6 +15,17 @@ interface Listener {
   readonly kinds: ReadonlySet<KindId> | 'all';
   readonly changed: (change: ObjectChange) => void;
   open: boolean;
+}
+
+/** An object that one listener cannot process must not stop the others, nor the log. The error is thrown later. */
+function notify({ changed }: Listener, change: ObjectChange): void {
+  try {
+    changed(change);
+  } catch (thrown) {
+    const error = thrown instanceof Error ? thrown : new Error(String(thrown));
+    error.message = `while processing ${formatObjectKey(change.key)}: ${error.message}`;
+    void Promise.reject(error);
+  }
 }
 
 export function createObjectListeners(): ObjectListeners {
@@ -33,7 +45,7 @@ export function createObjectListeners(): ObjectListeners {
       for (const change of changes) {
         for (const listener of present) {
           if (!listener.open) continue;
-          if (listener.kinds === 'all' || listener.kinds.has(change.kind)) listener.changed(change);
+          if (listener.kinds === 'all' || listener.kinds.has(change.kind)) notify(listener, change);
         }
       }
     },

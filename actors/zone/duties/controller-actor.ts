@@ -13,7 +13,7 @@ import type { Controller, Moment, Plan } from './controller.ts';
 import type { DutyDefinition, DutyNeed, Fence } from './duty.ts';
 import { WORK_SUPERVISION, fenceCompare, workName } from './duty.ts';
 import { isMadeInVain, lawfulPlan } from './lawful-plan.ts';
-import { noteWrites, refusalNotes } from './notes.ts';
+import { failureNotes, noteWrites, refusalNotes } from './notes.ts';
 import { repeatableRandom } from './repeatable-random.ts';
 import type { WorkQueue } from './work-queue.ts';
 import { createWorkQueue } from './work-queue.ts';
@@ -152,6 +152,39 @@ function isEmpty(plan: Plan): boolean {
   );
 }
 
+/** A key whose reconciliation throws is retried with a backoff, and the other keys go on. */
+function decideOrReport(
+  state: ControllerState,
+  key: string,
+  decide: Decide,
+  ctx: ControllerContext,
+): Plan | undefined {
+  try {
+    return ctx.processing(key, decide);
+  } catch (thrown) {
+    const { message, stack } = thrown instanceof Error ? thrown : new Error(String(thrown));
+    ctx.log.error('a controller failed on an object', { key, why: message, stack });
+    state.queue.done(key);
+    requeue(key, state.queue.backoffMs(key, ctx.random), ctx);
+    reportFailure(state, key, message, ctx);
+    return undefined;
+  }
+}
+
+function reportFailure(
+  { args: { controller, objects, fence } }: ControllerState,
+  key: string,
+  why: string,
+  ctx: ControllerContext,
+): void {
+  const notes = failureNotes(controller, key, why, objects.view);
+  const moment = { nowMs: ctx.clock.wallMs(), random: ctx.random };
+  const writes = noteWrites(objects.view, notes, controller.name, moment);
+  if (writes.length === 0) return;
+  const also = { compare: [fenceCompare(fence)], success: [] };
+  void objects.write(writes, also, { type: 'duty', duty: controller.name });
+}
+
 function work(state: ControllerState, ctx: ControllerContext): void {
   const { queue, args } = state;
   const { controller, objects } = args;
@@ -168,7 +201,8 @@ function work(state: ControllerState, ctx: ControllerContext): void {
       const moment = { nowMs, random: random(), refusedPods };
       return lawfulPlan(controller.reconcile(objects.view, key, moment), objects.view, nowMs);
     };
-    const plan = decide();
+    const plan = decideOrReport(state, key, decide, ctx);
+    if (plan === undefined) continue;
     if (isEmpty(plan)) settle(state, key, plan.requeueAfterMs, ctx);
     else write(state, key, plan, decide, ctx);
   }
@@ -194,6 +228,7 @@ function written(
     const isOld = code === 'conflict' || code === 'not-found';
     if (isOld) ctx.log.debug('decided from an old revision', { key, delayMs });
     else ctx.log.warn('a plan was not written', { key, code, why: error, delayMs });
+    if (code === 'too-large') reportFailure(state, key, error, ctx);
     state.queue.done(key);
     requeue(key, delayMs, ctx);
   }
@@ -240,7 +275,7 @@ function needOf({ allKeys }: Controller, awaited: readonly KindId[], { view }: O
   };
 }
 
-/** The duty that runs `controller`. If its code throws, it restarts from the view, at most five times a minute. */
+/** The duty that runs `controller`. If `allKeys` throws, it restarts from the view, at most five times a minute. */
 export function controllerDuty(controller: Controller, objects: Objects): DutyDefinition {
   return {
     name: controller.name,

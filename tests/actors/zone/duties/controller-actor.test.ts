@@ -69,6 +69,29 @@ describe('duties/controller-actor', () => {
     assert.deepEqual(looked, ['before', 'before', 'after', 'after']);
   });
 
+  it('goes on with other objects when it throws on one, and says so in an Event', async () => {
+    const zone = createZone(1, ['one']);
+    const { system, objects } = zone.peers[0]!;
+    const working = labeller([]);
+    let isBroken = true;
+    const reconcile: Controller['reconcile'] = (view, key, moment) => {
+      if (key === 'bad' && isBroken) throw new Error('a planted bug');
+      return working.reconcile(view, key, moment);
+    };
+    await createNamespace(zone, 'bad');
+    const args = { controller: { ...working, reconcile }, objects, fence: takeLock(zone) };
+    system.spawn('labeller', controllerActor, args);
+    await zone.run(120_000);
+    await createNamespace(zone, 'good');
+    await zone.until('the other one', () => labelled(zone, 'good'));
+    const [event] = objects.view.list('Event');
+    assert.deepEqual([event?.reason, event?.involvedObject.name], ['FailedSync', 'bad']);
+    assert.match(event!.message!, /a planted bug/);
+    isBroken = false;
+    await zone.run(300_000);
+    assert.ok(labelled(zone, 'bad'));
+  });
+
   it('is run by nobody before there is something of what it awaits', async () => {
     const zone = createZone(1, ['one', 'two']);
     const controller: Controller = { ...labeller([]), awaits: ['Namespace'] };
