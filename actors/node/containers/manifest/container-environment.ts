@@ -16,7 +16,7 @@ import { noSuchField, podField } from './pod-fields.ts';
 import { hostnameOf } from './pod-hostname.ts';
 import { resourceField } from './resource-fields.ts';
 import { serviceVariables } from './service-variables.ts';
-import { expandVariables } from './variable-expansion.ts';
+import { ENVIRONMENT_LIMIT, expandVariables } from './variable-expansion.ts';
 
 /** The node of a pod, and the objects with its settings. */
 export interface PodPlace {
@@ -43,13 +43,28 @@ export function containerCommand(
 ): Result<ContainerCommand> {
   const variables = containerVariables(pod, container, place);
   if (!variables.ok) return variables;
-  const expand = (words: readonly string[]): readonly string[] =>
-    words.map((word) => expandVariables(word, variables.value));
+  const { command = [], args } = container;
+  const words: string[] = [];
+  let left = ENVIRONMENT_LIMIT - sizeOf(variables.value);
+  for (const word of [...command, ...(args ?? [])]) {
+    const expanded = expandVariables(word, variables.value, left);
+    if (expanded === undefined) return tooLarge();
+    words.push(expanded);
+    left -= expanded.length;
+  }
   return ok({
-    command: expand(container.command ?? []),
-    ...(container.args === undefined ? {} : { args: expand(container.args) }),
+    command: words.slice(0, command.length),
+    ...(args === undefined ? {} : { args: words.slice(command.length) }),
     environment: variables.value,
   });
+}
+
+const sizeOf = (settings: Settings): number =>
+  Object.entries(settings).reduce((sum, [name, value]) => sum + name.length + value.length, 0);
+
+function tooLarge(): Result<never> {
+  const sentence = `the variables and the command come to more than ${ENVIRONMENT_LIMIT / 2 ** 20} MiB: mount large values as files`;
+  return failed(new SkeinError('invalid', sentence));
 }
 
 /** Errors: those of containerCommand. */
@@ -59,26 +74,29 @@ export function containerVariables(
   place: PodPlace,
 ): Result<Readonly<Record<string, string>>> {
   // The address of the API's Service works only on some machines, so the node's own values replace it.
-  const services = {
+  const all: Record<string, string> = {
     ...serviceVariables(pod, place.objects),
     ...apiVariables(container, place.api),
-  };
-  const own: Record<string, string> = {
     HOSTNAME: hostnameOf(pod),
     SKEIN_POD_IP: place.sandbox.address,
     ...portVariables(place.sandbox.ports),
   };
+  let left = ENVIRONMENT_LIMIT;
   for (const source of container.envFrom ?? []) {
     const found = allOf(source, pod, place);
     if (!found.ok) return found;
-    Object.assign(own, found.value);
+    left -= sizeOf(found.value);
+    if (left < 0) return tooLarge();
+    Object.assign(all, found.value);
   }
   for (const variable of container.env ?? []) {
-    const value = valueOf(variable, pod, container, place, { ...services, ...own });
+    const value = valueOf(variable, pod, container, place, all);
     if (!value.ok) return value;
-    if (value.value !== undefined) own[variable.name] = value.value;
+    left -= value.value?.length ?? 0;
+    if (left < 0) return tooLarge();
+    if (value.value !== undefined) all[variable.name] = value.value;
   }
-  return ok({ ...services, ...own });
+  return ok(all);
 }
 
 /** The port to bind at SKEIN_POD_IP: `SKEIN_PORT_HTTP` for a port named `http`. Ports without a name use their number. */
@@ -93,7 +111,7 @@ function portVariables(ports: readonly ServedPort[]): Record<string, string> {
 
 type Settings = Readonly<Record<string, string>>;
 
-/** The data of a ConfigMap or Secret in the pod's namespace; undefined when it does not exist. */
+/** The data of a ConfigMap or Secret in the pod's namespace, as it is stored; undefined when it does not exist. */
 function settingsIn(
   kind: 'ConfigMap' | 'Secret',
   name: string,
@@ -102,14 +120,11 @@ function settingsIn(
 ): Settings | 'closed' | undefined {
   const found = objects.get(kind, pod.metadata?.namespace ?? '', name);
   if (found !== undefined && isClosed(found)) return 'closed';
-  if (found === undefined || kind === 'ConfigMap') return found && (found.data ?? {});
-  return Object.fromEntries(
-    Object.entries(found.data ?? {}).map(([key, value]) => [
-      key,
-      Buffer.from(value, 'base64').toString(),
-    ]),
-  );
+  return found && (found.data ?? {});
 }
+
+const decoded = (kind: 'ConfigMap' | 'Secret', value: string): string =>
+  kind === 'Secret' ? Buffer.from(value, 'base64').toString() : value;
 
 const notFound = (message: string): Result<never> => failed(new SkeinError('not-found', message));
 
@@ -125,7 +140,9 @@ function allOf(source: EnvFromSource, pod: Stored<'Pod'>, place: PodPlace): Resu
   if (found === undefined) {
     return optional === true ? ok({}) : notFound(`${kind.toLowerCase()} "${name}" not found`);
   }
-  const named = Object.entries(found).map(([key, value]) => [`${prefix}${key}`, value] as const);
+  const entries = Object.entries(found);
+  if (entries.length * prefix.length > ENVIRONMENT_LIMIT) return tooLarge();
+  const named = entries.map(([key, value]) => [`${prefix}${key}`, decoded(kind, value)] as const);
   return ok(Object.fromEntries(named.filter(([name]) => isVariableName(name))));
 }
 
@@ -137,7 +154,10 @@ function valueOf(
   place: PodPlace,
   known: Settings,
 ): Result<string | undefined> {
-  if (valueFrom === undefined || value !== '') return ok(expandVariables(value, known));
+  if (valueFrom === undefined || value !== '') {
+    const expanded = expandVariables(value, known);
+    return expanded === undefined ? tooLarge() : ok(expanded);
+  }
   const { fieldRef, resourceFieldRef, configMapKeyRef, secretKeyRef } = valueFrom;
   if (fieldRef !== undefined) return fieldValue(pod, place, fieldRef.fieldPath);
   if (resourceFieldRef !== undefined) {
@@ -160,7 +180,7 @@ function keyValue(
   const { name = '', key, optional } = ref;
   const found = settingsIn(kind, name, pod, place);
   if (found === 'closed') return failed(closed());
-  if (found !== undefined && Object.hasOwn(found, key)) return ok(found[key]);
+  if (found !== undefined && Object.hasOwn(found, key)) return ok(decoded(kind, found[key]!));
   if (optional === true) return ok(undefined);
   if (found === undefined) return notFound(`${kind.toLowerCase()} "${name}" not found`);
   return notFound(`couldn't find key ${key} in ${kind} ${pod.metadata?.namespace}/${name}`);

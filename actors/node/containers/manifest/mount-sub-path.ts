@@ -8,25 +8,35 @@ import { containerVariables } from './container-environment.ts';
 import type { PodPlace } from './container-environment.ts';
 import { expandVariables } from './variable-expansion.ts';
 
+/** Linux's PATH_MAX. */
+const PATH_LIMIT = 4_096;
+
+const invalid = (message: string): Result<never> => failed(new SkeinError('invalid', message));
+
 /** Empty for the whole volume. An unknown variable is an error, since nobody wants a directory named `$(NAME)`. */
-export function subPathOf(
-  pod: Stored<'Pod'>,
-  container: Container,
-  { subPath = '', subPathExpr: expression = '' }: VolumeMount,
-  place: PodPlace,
-): Result<string> {
-  if (expression === '') return ok(subPath);
-  const variables = containerVariables(pod, container, place);
-  if (!variables.ok) return variables;
-  const unknown = [...expression.matchAll(/\$\$|\$\(([^)]*)\)/g)].find(
-    ([, name]) => name !== undefined && !Object.hasOwn(variables.value, name),
-  );
-  if (unknown !== undefined) {
-    const message = `subPathExpr "${expression}" uses ${unknown[0]}, which is no variable of container "${container.name}"`;
-    return failed(new SkeinError('invalid', message));
-  }
-  const path = expandVariables(expression, variables.value);
-  return path.startsWith('/') || path.split('/').includes('..')
-    ? failed(new SkeinError('invalid', `subPath "${path}" leads out of its volume`))
-    : ok(path);
+export type SubPathOf = (mount: VolumeMount) => Result<string>;
+
+/** The variables are built once for all mounts of the container. */
+export function subPathsOf(pod: Stored<'Pod'>, container: Container, place: PodPlace): SubPathOf {
+  let variables: ReturnType<typeof containerVariables> | undefined;
+  return ({ subPath = '', subPathExpr: expression = '' }) => {
+    if (expression === '') return ok(subPath);
+    variables ??= containerVariables(pod, container, place);
+    if (!variables.ok) return variables;
+    const unknown: string[] = [];
+    const path = expandVariables(expression, variables.value, PATH_LIMIT, (one) =>
+      unknown.push(one),
+    );
+    if (unknown.length > 0) {
+      return invalid(
+        `subPathExpr "${expression}" uses ${unknown[0]}, which is no variable of container "${container.name}"`,
+      );
+    }
+    if (path === undefined) {
+      return invalid(`subPathExpr "${expression}" gives more than ${PATH_LIMIT} characters`);
+    }
+    return path.startsWith('/') || path.split('/').includes('..')
+      ? invalid(`subPath "${path}" leads out of its volume`)
+      : ok(path);
+  };
 }

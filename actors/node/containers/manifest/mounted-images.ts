@@ -8,7 +8,7 @@ import type { ImageMount } from '../driver/container-config.ts';
 import type { PodPlace } from './container-environment.ts';
 import { volumeImagesOf } from './container-images.ts';
 import type { VolumeImages } from './container-images.ts';
-import { subPathOf } from './mount-sub-path.ts';
+import { subPathsOf } from './mount-sub-path.ts';
 
 /** Errors: those of a subPath. */
 export function imageMountsOf(
@@ -18,9 +18,10 @@ export function imageMountsOf(
   place: PodPlace,
 ): Result<readonly ImageMount[]> {
   const mounts: ImageMount[] = [];
+  const subPathOf = subPathsOf(pod, container, place);
   for (const { image: imageName, volume } of volumeImagesOf(pod, container)) {
     for (const mount of container.volumeMounts!.filter(({ name }) => name === volume)) {
-      const subPath = subPathOf(pod, container, mount, place);
+      const subPath = subPathOf(mount);
       if (!subPath.ok) return subPath;
       const image = held.get(mount.name)!.id;
       mounts.push({ image, imageName, subPath: subPath.value, containerPath: mount.mountPath });

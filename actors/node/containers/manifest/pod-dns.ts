@@ -44,7 +44,8 @@ export function dnsConfigOf(
       ...(dnsConfig?.nameservers ?? []).map(withoutLeadingZeros),
     ]).slice(0, SERVERS_LIMIT),
     searches: fitting(unique([...base.searches, ...(dnsConfig?.searches ?? [])])),
-    options: [...options.values()],
+    // A line break would begin another directive of the file.
+    options: [...options.values()].map((option) => option.replace(/\s+/g, ' ').trim()),
   };
 }
 

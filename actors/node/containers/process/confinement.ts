@@ -1,11 +1,14 @@
 // Confines a pod's processes as far as this machine allows: their rights, their resources, their OOM score.
 
+import { existsSync, readFileSync } from 'node:fs';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Logger, Result } from '../../../../runtime/index.ts';
 import type { ContainerConfig, ContainerResources } from '../driver/container-config.ts';
 import { mayLowerScore } from '../../../objects/processes/oom-score.ts';
 import { claimGroup, hasGroup, makeGroup, weighGroup } from '../keeper/control-group.ts';
 import { PODS_CGROUP } from '../manifest/pod-cgroup.ts';
+import type { ProcessRights } from '../keeper/keeper-protocol.ts';
+import { idConflict, privilegedGroupsIn } from './id-conflicts.ts';
 import type { KeptPod, Confinement } from './kept-pod.ts';
 import { instanceOf } from './pod-directory.ts';
 import { rightsOf } from './process-rights.ts';
@@ -14,7 +17,7 @@ import { rightsOf } from './process-rights.ts';
 export type Confine = (config: ContainerConfig, pod: KeptPod) => Result<Confinement>;
 
 /** Logs once each setting that cannot be enforced. */
-export function createConfinement(log: Logger): Confine {
+export function createConfinement(log: Logger, allPods: () => readonly KeptPod[]): Confine {
   const said = new Set<string>();
   const say = (what: string, why: string): void => {
     if (said.has(what)) return;
@@ -35,6 +38,8 @@ export function createConfinement(log: Logger): Confine {
   return (config, pod) => {
     const granted = rightsOf(config.security ?? {}, pod.user());
     if (typeof granted === 'string') return failed(new SkeinError('invalid', granted));
+    const conflict = conflictOf(granted.rights, pod, allPods());
+    if (conflict !== undefined) return failed(new SkeinError('invalid', conflict));
     for (const field of granted.unmet) say(field, 'pods are processes of the machine itself');
     if (process.platform !== 'linux') return ok({ rights: granted.rights });
     const { resources = {} } = config;
@@ -52,6 +57,27 @@ export function createConfinement(log: Logger): Confine {
       ...(resources.oomScoreAdjust !== undefined && { oomScoreAdjust }),
     });
   };
+}
+
+const GROUP_FILE = '/etc/group';
+
+function conflictOf(
+  rights: ProcessRights,
+  pod: KeptPod,
+  all: readonly KeptPod[],
+): string | undefined {
+  const own = pod.user();
+  const { user, groups = [] } = rights;
+  const isOwn = user?.uid === own?.uid && user?.gid === own?.gid && groups.length === 0;
+  if (own === undefined || isOwn) return undefined;
+  const { namespace } = pod.sandbox().config;
+  const others = all
+    .filter(
+      (one) => one.sandbox().config.namespace !== namespace && one.sandbox().state === 'ready',
+    )
+    .flatMap((one) => one.rights());
+  const text = existsSync(GROUP_FILE) ? readFileSync(GROUP_FILE, 'utf8') : '';
+  return idConflict(rights, { own, others, privilegedGroups: privilegedGroupsIn(text) });
 }
 
 /** Changes the limits of a running instance, if it has a control group. */

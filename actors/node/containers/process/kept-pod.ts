@@ -6,7 +6,12 @@ import type { Logger, Result } from '../../../../runtime/index.ts';
 import { programOf } from '../driver/container-config.ts';
 import type { ContainerConfig } from '../driver/container-config.ts';
 import type { ContainerStatus, PodSandbox } from '../driver/container-driver.ts';
-import type { InstanceStatus, ProcessConfig, KeeperCommand } from '../keeper/keeper-protocol.ts';
+import type {
+  InstanceStatus,
+  ProcessConfig,
+  ProcessRights,
+  KeeperCommand,
+} from '../keeper/keeper-protocol.ts';
 import type { GracefulStop } from '../driver/graceful-stop.ts';
 import { sinceBootMs } from '../keeper/deadline.ts';
 import { INSTANCES } from '../keeper/instances.ts';
@@ -36,6 +41,8 @@ export interface KeptPod {
   readonly path: string;
   readonly sandbox: () => PodSandbox;
   readonly user: () => UserIds | undefined;
+  /** The users and groups of its containers, also of those that have ended. */
+  readonly rights: () => readonly ProcessRights[];
   readonly statuses: () => readonly ContainerStatus[];
   readonly has: (instance: string) => boolean;
   readonly create: (instance: string, config: ContainerConfig, bounds: ProcessBounds) => void;
@@ -146,6 +153,7 @@ export function createKeptPod(uid: string, options: KeptPodOptions): KeptPod {
     path: options.path,
     sandbox: record,
     user: () => record().user,
+    rights: () => [...known.keys()].flatMap((instance) => directory.config(instance)?.rights ?? []),
     statuses: () => [...known.values()].sort(byAttempt),
     has: (instance) => known.has(instance),
     create: (instance, config, { links, held }) => {

@@ -17,6 +17,9 @@ export type PodUsers = 'derived' | 'nobody' | 'own' | UserIds;
 const DERIVED_BASE = 400_000_000;
 const NOBODY: UserIds = { uid: 65_534, gid: 65_534 };
 
+export const isDerivedId = (id: number): boolean =>
+  id >= DERIVED_BASE && id < DERIVED_BASE + 2 ** 24;
+
 /** The best choice for this machine: `derived` if its user namespace maps such ids, `own` without root. */
 export function defaultPodUsers(): PodUsers {
   if (process.getuid?.() !== 0) return 'own';

@@ -66,7 +66,7 @@ export function createProcessContainerDriver(options: ProcessDriverOptions): Con
     },
   );
   const meter = createUsageMeter();
-  const confine = createConfinement(options.log);
+  const confine = createConfinement(options.log, pods.all);
   const withInstance = async <T>(
     id: string,
     act: (pod: KeptPod, instance: string) => Promise<Result<T>>,

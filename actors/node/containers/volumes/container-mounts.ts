@@ -7,12 +7,14 @@ import type { Stored } from '../../../kinds/kinds.ts';
 import type { Mount } from '../driver/container-config.ts';
 import type { PodPlace } from '../manifest/container-environment.ts';
 import { volumeImagesOf } from '../manifest/container-images.ts';
-import { subPathOf } from '../manifest/mount-sub-path.ts';
+import { subPathsOf } from '../manifest/mount-sub-path.ts';
 import type { ClaimPlan } from './claim-plan.ts';
 import type { ClaimAccess, PodUser, VolumeDisk } from './volume-disk.ts';
 
 /** A volume that is set up. */
 export interface ReadyVolume {
+  /** The size of its generated files. */
+  readonly fileBytes?: number;
   readonly path: string;
   readonly isReadOnly: boolean;
   /** Whether only pods use it. */
@@ -49,6 +51,7 @@ export async function containerMounts(
     mounts.push({ hostPath, containerPath: devicePath, isReadOnly, isDevice: true });
   }
   const images = volumeImagesOf(pod, container);
+  const subPathOf = subPathsOf(pod, container, sources.place);
   for (const [i, wanted] of (container.volumeMounts ?? []).entries()) {
     if (images.some(({ volume }) => volume === wanted.name)) continue;
     const volume = sources.volumes.get(wanted.name);
@@ -66,7 +69,7 @@ export async function containerMounts(
       const opened = await sources.disk.openClaim(pod.metadata?.uid ?? '', volume.claim, access);
       if (!opened.ok) return opened;
     }
-    const path = await pathOf(pod, container, wanted, i, volume, sources);
+    const path = await pathOf(pod, container, subPathOf(wanted), i, volume, sources);
     if (!path.ok) return path;
     mounts.push({
       hostPath: path.value,
@@ -116,12 +119,11 @@ export const claimAccess = (
 async function pathOf(
   pod: Stored<'Pod'>,
   container: Container,
-  asked: VolumeMount,
+  wanted: Result<string>,
   index: number,
   volume: ReadyVolume,
-  { disk, place }: MountSources,
+  { disk }: MountSources,
 ): Promise<Result<string>> {
-  const wanted = subPathOf(pod, container, asked, place);
   if (!wanted.ok) return wanted;
   if (wanted.value === '') return ok(volume.path);
   const mount = { podUid: pod.metadata?.uid ?? '', name: `${container.name}-${index}` };

@@ -16,6 +16,7 @@ import type { ReadyVolume } from './container-mounts.ts';
 import type { Credentials, PodCertificates } from './pod-certificates.ts';
 import type { PodTokens } from './pod-tokens.ts';
 import type { VolumeDisk, VolumePlace, WrittenFile } from './volume-disk.ts';
+import { bytesOfFiles, POD_FILES_LIMIT_BYTES, tooManyFileBytes } from './volume-file.ts';
 import type { VolumeFile, VolumeSources } from './volume-file.ts';
 import { notSetUp, planVolume } from './volume-plan.ts';
 import type { FilesPlan, VolumePlan } from './volume-plan.ts';
@@ -52,10 +53,18 @@ export async function setUpVolume(
     const isKept = one.volumes.has(volume.name) && plan.error.code === 'not-found';
     return isKept ? ok(undefined) : plan;
   }
+  const fileBytes = plan.value.type === 'files' ? bytesOfFiles(plan.value.files) : 0;
+  if (isOverLimit(one, volume, fileBytes)) return notSetUp(volume, tooManyFileBytes());
   const ready = await make(work, one, volume, plan.value);
   if (!ready.ok) return notSetUp(volume, ready.error);
-  one.volumes.set(volume.name, ready.value);
+  one.volumes.set(volume.name, { ...ready.value, fileBytes });
   return ok(undefined);
+}
+
+function isOverLimit({ volumes }: HeldPod, { name }: Volume, fileBytes: number): boolean {
+  let total = fileBytes;
+  for (const [other, ready] of volumes) if (other !== name) total += ready.fileBytes ?? 0;
+  return total > POD_FILES_LIMIT_BYTES;
 }
 
 /** Keeps a pod from starting on an empty volume whose data is still in a backup. */

@@ -198,6 +198,7 @@ export function createNodeVolumes(options: NodeVolumesOptions): NodeVolumes {
     usage: async (pod) => {
       const used: VolumeUsage[] = [];
       for (const volume of pod.spec?.volumes ?? []) {
+        if (volume.emptyDir === undefined) continue;
         const plan = planVolume(pod, volume, work);
         if (!plan.ok || plan.value.type !== 'empty' || plan.value.isMemory) continue;
         const found = await disk.usage(pod.metadata?.uid ?? '', volume.name);

@@ -4,7 +4,7 @@ import type {
   ProjectedVolumeSource,
   ServiceAccountTokenProjection,
 } from 'kubernetes-types/core/v1.d.ts';
-import { ok } from '../../../../runtime/index.ts';
+import { failed, ok } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import { CERTIFICATE_PATHS } from '../../../kinds/certificates/certificate-kinds.ts';
 import type {
@@ -17,7 +17,13 @@ import { configMapFiles } from './config-map-files.ts';
 import { downwardFiles } from './downward-files.ts';
 import { secretFiles } from './secret-files.ts';
 import { trustBundleFiles } from './trust-bundle-files.ts';
-import { FILE_MODE, fileInVolume } from './volume-file.ts';
+import {
+  bytesOfFiles,
+  FILE_MODE,
+  fileInVolume,
+  POD_FILES_LIMIT_BYTES,
+  tooManyFileBytes,
+} from './volume-file.ts';
 import type { VolumeFile, VolumeSources } from './volume-file.ts';
 
 const TOKEN_SECONDS = 3_600;
@@ -34,9 +40,12 @@ export function projectedFiles(
   sources: VolumeSources,
 ): Result<readonly VolumeFile[]> {
   const files = new Map<string, VolumeFile>();
+  let bytes = 0;
   for (const part of parts) {
     const found = filesOf(pod, part, defaultMode, sources);
     if (!found.ok) return found;
+    bytes += bytesOfFiles(found.value);
+    if (bytes > POD_FILES_LIMIT_BYTES) return failed(tooManyFileBytes());
     for (const file of found.value) files.set(file.path, file);
   }
   return ok([...files.values()]);

@@ -38,6 +38,23 @@ export interface VolumeSources {
   readonly brought?: Pick<BroughtVolumes, 'planFor'>;
 }
 
+/** The most that ConfigMaps, Secrets and the downward API may come to in the volumes of one pod. */
+export const POD_FILES_LIMIT_BYTES = 128 * 2 ** 20;
+/** The least that a file takes on disk. */
+const BLOCK_BYTES = 1_024;
+
+export const bytesOfFiles = (files: readonly VolumeFile[]): number =>
+  files.reduce(
+    (sum, { content }) => sum + Math.max(BLOCK_BYTES, 'length' in content ? content.length : 0),
+    0,
+  );
+
+export const tooManyFileBytes = (): SkeinError =>
+  new SkeinError(
+    'invalid',
+    `the files of the pod's volumes come to more than ${POD_FILES_LIMIT_BYTES / 2 ** 20} MiB: put them into an image or a claim`,
+  );
+
 /** The default mode. */
 export const FILE_MODE = 0o644;
 

@@ -29,6 +29,12 @@ const objects = {
 } as unknown as Pick<ObjectView, 'get'>;
 
 describe('names in a pod', () => {
+  it('have no option that begins another line of resolv.conf', () => {
+    const options = [{ name: 'ndots', value: '2\nnameserver 192.0.2.1\n' }];
+    const config = dnsConfigOf(podOf({ dnsConfig: { options } }), cluster, node.dns);
+    assert.deepEqual(config?.options, ['ndots:2 nameserver 192.0.2.1']);
+  });
+
   it('are those of the cluster first, unless it is in the network of its node or asks for others', () => {
     const own = { servers: ['10.96.0.10'], options: ['ndots:5'] };
     const searches = ['shop.svc.cluster.local', 'svc.cluster.local', 'cluster.local', 'corp'];

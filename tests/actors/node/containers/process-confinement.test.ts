@@ -121,6 +121,19 @@ describe('a confined process', function () {
     assert.equal(wrote, 'wrote', 'the directory of the pod is its own whoever it runs as');
   });
 
+  it('gets the user of a pod in its own namespace, and not of one in another', async () => {
+    const driver = harness.driver();
+    const create = async (namespace: string): Promise<string> => {
+      const pod = podConfig({ namespace });
+      valueOf(await driver.runPod(pod));
+      const config = containerConfig(pod, ['true'], { security: { user: 4_720 } });
+      const created = await driver.createContainer(config);
+      return created.ok ? 'created' : created.error.message;
+    };
+    assert.deepEqual([await create('shop'), await create('shop')], ['created', 'created']);
+    assert.match(await create('other'), /user 4720 is in use by a pod of another namespace/);
+  });
+
   it('says which program is missing, also through what sets its rights', async () => {
     const driver = harness.driver();
     const pod = podConfig();

@@ -80,6 +80,24 @@ describe('the environment of a container', () => {
   const build = (container: object): ReturnType<typeof containerCommand> =>
     containerCommand(pod, { name: 'main', ...container }, place);
 
+  it('is refused above 8 MiB, however few variables it takes to get there', () => {
+    const doubling = (count: number) =>
+      Array.from({ length: count }, (_, n) => ({
+        name: `V${n}`,
+        value: n === 0 ? 'x' : `$(V${n - 1})$(V${n - 1})`,
+      }));
+    assert.equal(valueOf(build({ env: doubling(22) })).environment['V21']!.length, 2 ** 21);
+    const args = Array.from({ length: 1_000 }, () => '$(V21)');
+    for (const container of [
+      { env: doubling(24) },
+      { env: doubling(200) },
+      { env: doubling(22), args },
+    ]) {
+      const built = build(container);
+      assert.match(built.ok ? '' : built.error.message, /more than 8 MiB/);
+    }
+  });
+
   it('tells the pod its name, its address and the ports to bind', () => {
     const { environment } = valueOf(build({}));
     assert.deepEqual(environment, {

@@ -64,6 +64,19 @@ describe('containers/volumes/volume-plan', () => {
     ]);
   });
 
+  it('refuses a projection that repeats a ConfigMap beyond the limit of a pod', async () => {
+    await objects.put('ConfigMap', {
+      metadata: { name: 'large' },
+      data: { a: 'x'.repeat(2 ** 20) },
+    });
+    const repeated = (length: number) => ({
+      projected: { sources: Array.from({ length }, () => ({ configMap: { name: 'large' } })) },
+    });
+    assert.ok(plan(repeated(128)).ok);
+    assert.match(refusalOf(repeated(129)), /more than 128 MiB/);
+    assert.match(refusalOf(repeated(20_000)), /more than 128 MiB/);
+  });
+
   it('waits for a missing object or key, unless it is optional', () => {
     const prefix = 'MountVolume.SetUp failed for volume "v" : ';
     assert.equal(refusalOf({ configMap: { name: 'none' } }), `${prefix}configmap "none" not found`);
