@@ -7,6 +7,7 @@ import type { Resource } from './resources.ts';
 import { pathOf } from './resources.ts';
 import type { ApiObject } from './watch.ts';
 import { waitUntil, withQuery } from './watch.ts';
+import { isTerminal, shownStream } from './logs/shown-text.ts';
 
 export interface AttachedPod {
   readonly resource: Resource;
@@ -59,7 +60,8 @@ async function showLog(invocation: Invocation, pod: AttachedPod): Promise<void> 
   const path = pathOf(pod.resource, pod.namespace, pod.name, 'log');
   const request = { path: withQuery(path, { container: pod.container, follow: true }) };
   const log = await client.stream(request, terminal.interrupted);
-  for await (const chunk of log) terminal.outStream.write(chunk as Buffer);
+  const shown = isTerminal(terminal.outStream) ? log.compose(shownStream()) : log;
+  for await (const chunk of shown) terminal.outStream.write(chunk as Buffer);
 }
 
 /** Without input, the log is used instead of attaching, because it also contains the earlier output. */

@@ -8,6 +8,7 @@ import { commandHelp, programHelp } from './help.ts';
 import { kubectlLine } from './kubectl-line.ts';
 import { leadingLength } from './leading-flags.ts';
 import type { Arguments } from './flags.ts';
+import { escapedTerminal } from './output/escaped-terminal.ts';
 import { ALL_ZONES, openSession } from './session.ts';
 import type { Session } from './session.ts';
 import type { Terminal } from './terminal.ts';
@@ -66,8 +67,9 @@ function askedBy(command: Command, args: Arguments): Pick<Arguments, 'text'> {
   return { text: (name) => (name === 'zone' ? zone : args.text(name)) };
 }
 
-async function runCommand({ command, words }: Found, terminal: Terminal): Promise<number> {
+async function runCommand({ command, words }: Found, raw: Terminal): Promise<number> {
   const args = parseArguments(command, words);
+  const terminal = escapedTerminal(raw, args.text('output'));
   let opened: Promise<Session> | undefined;
   let failed: number = EXIT.done;
   const invocation: Invocation = {
@@ -116,7 +118,7 @@ export async function runProgram(line: readonly string[], terminal: Terminal): P
     return await runCommand(found, terminal);
   } catch (error) {
     const { message, exitCode } = asFailure(error);
-    terminal.err(`skein: ${message}\n`);
+    escapedTerminal(terminal).err(`skein: ${message}\n`);
     return exitCode;
   }
 }

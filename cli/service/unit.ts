@@ -13,11 +13,14 @@ const escaped = (word: string): string =>
   word
     .replaceAll('\\', String.raw`\\`)
     .replaceAll('\n', String.raw`\n`)
+    .replaceAll('\r', String.raw`\r`)
     .replaceAll('%', '%%')
     .replaceAll('$', '$$$$');
 
+const LINE_BREAKS: Readonly<Record<string, string>> = { '\\n': '\n', '\\r': '\r' };
+
 const unescaped = (word: string): string =>
-  word.replace(/\\(.)|%(%)|\$(\$)/g, (match) => (match === String.raw`\n` ? '\n' : match[1]!));
+  word.replace(/\\(.)|%(%)|\$(\$)/g, (match) => LINE_BREAKS[match] ?? match[1]!);
 
 const quoted = (word: string): string =>
   /^[^\s'"\\;]+$/.test(word) ? escaped(word) : `"${escaped(word).replaceAll('"', String.raw`\"`)}"`;

@@ -45,9 +45,11 @@ describe('the unit of the service', () => {
       '--token-file=/my "token"',
       String.raw`--label=a=5%$$\n`,
       '--data=/a\nb',
+      '--data=/a\rb',
     ];
     const unit = unitText(example, ['/usr/bin/node', '/skein.js', 'up', ...flags]);
     assert.deepEqual(unitFlags(unit), flags);
+    assert.doesNotMatch(unit, /\r/);
   });
 
   it('reads a command that was edited by hand', () => {
