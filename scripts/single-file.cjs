@@ -5,14 +5,14 @@
 //   skein bin/node -e CODE              Node itself, for pods on a machine that has none
 
 const { createRequire, isBuiltin, registerHooks, runMain } = require('node:module');
-const { join, resolve } = require('node:path');
+const paths = require('node:path');
 const { getAsset, getAssetKeys } = require('node:sea');
 const { pathToFileURL } = require('node:url');
 const { runInThisContext } = require('node:vm');
 
 const SKEIN = 'dist/program/skein.js';
 /** No file can lie below a file, so nobody else's is hidden. */
-const home = `${pathToFileURL(process.execPath)}/`;
+const home = `${pathToFileURL(process.execPath).href}/`;
 
 const formatOf = (url) => (url.endsWith('.cjs') ? 'commonjs' : 'module');
 
@@ -44,10 +44,10 @@ function runNode(words) {
   if (first === '-e') {
     const [code = '', ...given] = rest;
     process.argv = [process.execPath, ...given];
-    globalThis.require = createRequire(join(process.cwd(), '[eval]'));
+    globalThis.require = createRequire(paths.join(process.cwd(), '[eval]'));
     runInThisContext(code, { filename: '[eval]' });
   } else {
-    process.argv = [process.execPath, resolve(first), ...rest];
+    process.argv = [process.execPath, paths.resolve(first), ...rest];
     runMain();
   }
 }
