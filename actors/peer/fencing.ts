@@ -5,10 +5,13 @@ import type { Result } from '../../runtime/index.ts';
 import { fenceActor } from '../node/containers/fencing/fence-actor.ts';
 import {
   extendForRestart,
+  renewAfterCrash,
   SHUTDOWN_GRACE_MS,
   stopForShutdown,
 } from '../node/containers/fencing/writer-departure.ts';
+import { leasedWriters } from '../node/containers/fencing/writer-deadlines.ts';
 import type { HeldLease } from '../node/containers/fencing/writer-lease.ts';
+import type { PeerOptions } from './peer-options.ts';
 import type { OpenedParts, Work } from './peer-parts.ts';
 import type { PeerPorts } from './peer-ports.ts';
 import { supervision } from './supervision.ts';
@@ -27,26 +30,35 @@ export interface Fencing {
   readonly depart: () => Promise<void>;
 }
 
-export function startFencing(
-  node: string,
+export async function startFencing(
+  { name: node, crashesBefore }: PeerOptions,
   { clock, log, machine }: PeerPorts,
   { system, mesh, store, objects }: OpenedParts,
   { driver }: Pick<Work, 'driver'>,
-): Fencing {
-  const args = { store, objects, driver, node, peer: mesh.self, sinceBootMs: machine.sinceBootMs };
-  const fence = system.spawn('fence', fenceActor, args, supervision);
-  const prepareWriters = async (isShutdown: boolean): Promise<Result<void>> => {
-    const held = await new Promise<HeldLease | undefined>((settle) =>
-      fence.tell({ type: 'retire', settle }),
-    );
-    return isShutdown ? stopForShutdown(args, held, clock) : extendForRestart(args, held);
-  };
-  const within = (timeoutMs: number, work: Promise<Result<void>>): Promise<Result<void>> =>
+): Promise<Fencing> {
+  const within = <T>(timeoutMs: number, work: Promise<Result<T>>): Promise<Result<T>> =>
     new Promise((resolve) => {
       const late = failed(new SkeinError('timeout', 'the zone did not answer in time'));
       const timer = clock.setTimer(timeoutMs, () => resolve(late));
       void work.then(resolve).finally(() => timer.cancel());
     });
+  const args = { store, objects, driver, node, peer: mesh.self, sinceBootMs: machine.sinceBootMs };
+  const renew = async (isCrashLoop: boolean): ReturnType<typeof renewAfterCrash> => {
+    const opened = await driver.open();
+    return opened.ok ? renewAfterCrash(args, isCrashLoop) : opened;
+  };
+  const renewed =
+    crashesBefore !== undefined && leasedWriters(args).length > 0
+      ? await within(LEASE_TIMEOUT_MS, renew(crashesBefore > 0))
+      : undefined;
+  const extension = renewed?.ok === true ? renewed.value : undefined;
+  const fence = system.spawn('fence', fenceActor, { ...args, extension }, supervision);
+  const prepareWriters = async (isShutdown: boolean): Promise<Result<unknown>> => {
+    const held = await new Promise<HeldLease | undefined>((settle) =>
+      fence.tell({ type: 'retire', settle }),
+    );
+    return isShutdown ? stopForShutdown(args, held, clock) : extendForRestart(args, held);
+  };
   return {
     guard: (uid) => new Promise((settle) => fence.tell({ type: 'guard', uid, settle })),
     depart: async () => {

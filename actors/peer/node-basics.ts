@@ -27,6 +27,17 @@ export const registrationOf = (
 
 export type PodAccess = Pick<Work, 'driver' | 'streams' | 'judge' | 'runningPods'>;
 
+/** After a crash the fence opens the driver too, before the pods are taken over. */
+function openingOnce(driver: ContainerDriver): ContainerDriver {
+  let opened: ReturnType<ContainerDriver['open']> | undefined;
+  const open: ContainerDriver['open'] = async () => {
+    const result = await (opened ??= driver.open());
+    if (!result.ok) opened = undefined;
+    return result;
+  };
+  return { ...driver, open };
+}
+
 /** Connections from other peers to the pods are checked against network policies. */
 export function openPodAccess(
   node: string,
@@ -42,5 +53,5 @@ export function openPodAccess(
     mayConnect: ({ from, client, podUid, port, protocol }) =>
       judge.mayReach(client, { podUid, port, protocol }, mesh.member(from)?.facts.name),
   });
-  return { driver, streams, judge, runningPods };
+  return { driver: openingOnce(driver), streams, judge, runningPods };
 }

@@ -18,6 +18,8 @@ export interface PeerOptions {
   readonly isWitness?: boolean;
   /** False: it takes only the duties that the API itself needs. */
   readonly hasControllers?: boolean;
+  /** Set if the last run did not end cleanly: how many runs in a row are known to have crashed. */
+  readonly crashesBefore?: number | undefined;
   /** Set after a crash loop: the peer serves the log and the API, and only renews the leases of its pods. */
   readonly safeMode?: SafeMode | undefined;
   /** The peers to contact first, besides those in the address book. */

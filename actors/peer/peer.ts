@@ -238,6 +238,7 @@ async function compose(
       ? await startSafeNode(options, safeMode, ports, parts, closing.signal)
       : work;
   if (access === undefined && !isWitness) return undefined;
+  const fencing = access && (await startFencing(options, ports, parts, access));
   const streams = access?.streams ?? createRemotePodStreams(options, parts);
   known.streams = streams;
   const logSearch = openLogSearch(options.name, parts, work, clock);
@@ -252,7 +253,6 @@ async function compose(
     counters,
   });
   const { requests, print: metrics } = measuring.exposition;
-  const fencing = access && startFencing(options.name, ports, parts, access);
   if (work !== undefined) spawnWork(options, ports, parts, work, fencing!);
   spawnActors(options, ports, parts, work, duties, { extensions, measuring, access });
   const { name: node } = options;

@@ -52,6 +52,8 @@ describe('a peer that keeps crashing at start', () => {
 
   it('serves the API, renews the lease of its single writer, and works again without the object', async () => {
     await start();
+    // Long enough for the first two crashes on a busy machine, and shorter than safe mode.
+    await insist(() => zone.skein('ada', ['eviction', '--writer-lease', '45s']));
     await skein('apply -f -', workload('StatefulSet', 'db', 'kept'));
     await untilPods(zone.at('ada'), (pods) => pods.length === 1 && isReady(pods[0]!));
     await zone.kill('ada');
@@ -84,6 +86,7 @@ describe('a peer that keeps crashing at start', () => {
     );
     await skein('apply -f -', workload('Deployment', 'web', 'new'));
     await untilPods(zone.at('ada'), (pods) => pods.length === 2 && pods.every(isReady));
+    assert.equal(await skein('get pod db-0 -o jsonpath={..restartCount}'), '0');
     assert.doesNotMatch(await skein('doctor'), /safe mode/);
   });
 });

@@ -13,6 +13,8 @@ const TEXT_LIMIT = 400;
 
 export interface CrashRecord {
   readonly safeMode: SafeMode | undefined;
+  /** Undefined if the last run ended cleanly. */
+  readonly crashesBefore: number | undefined;
   /** Defined after an unclean end. It costs two writes for each turn, until this run is stable. */
   readonly processing: Processing | undefined;
   readonly ready: () => void;
@@ -58,6 +60,7 @@ export function openCrashRecord(path: string, clock: Clock): CrashRecord {
   process.on('uncaughtExceptionMonitor', onUncaught);
   return {
     safeMode,
+    crashesBefore: last && run.crashes,
     processing: trace?.processing,
     failed,
     ready: () => {

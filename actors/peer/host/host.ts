@@ -202,6 +202,7 @@ async function run(prepared: Prepared): Promise<HostedPeer> {
       isFounder: credentials.founding !== undefined,
       isWitness: credentials.isWitness === true,
       hasControllers: options.hasControllers !== false,
+      crashesBefore: crashRecord.crashesBefore,
       safeMode,
       introductions: credentials.introductions,
       api: prepared.api,

@@ -23,15 +23,11 @@ type Message =
   | { readonly type: 'check' | 'mark' }
   | { readonly type: 'checked' | 'marked'; readonly outcome: Result<unknown> };
 
-interface State extends SafeModeOptions {
-  isOpen: boolean;
-}
-
-export const safeModeActor: Actor<Message, State, SafeModeOptions> = {
+export const safeModeActor: Actor<Message, SafeModeOptions, SafeModeOptions> = {
   start: (options, ctx) => {
     ctx.self.tell({ type: 'check' });
     ctx.self.tell({ type: 'mark' });
-    return { ...options, isOpen: false };
+    return options;
   },
   receive: (state, message, ctx) => {
     switch (message.type) {
@@ -59,10 +55,10 @@ export const safeModeActor: Actor<Message, State, SafeModeOptions> = {
 };
 
 /** Nothing restarts a container now, so Services must leave out the pods that have none running. */
-async function reportRunning(state: State): Promise<Result<void>> {
+async function reportRunning(state: SafeModeOptions): Promise<Result<void>> {
   const { driver, objects, node, tellRunning } = state;
-  state.isOpen ||= (await driver.open()).ok;
-  const listed = await driver.containers();
+  const opened = await driver.open();
+  const listed = opened.ok ? await driver.containers() : opened;
   if (!listed.ok) return listed;
   const running = new Set(
     listed.value.filter((one) => one.state === 'running').map(({ podUid }) => podUid),
@@ -74,7 +70,7 @@ async function reportRunning(state: State): Promise<Result<void>> {
 }
 
 async function markNode(
-  { objects, node, safeMode }: State,
+  { objects, node, safeMode }: SafeModeOptions,
   ctx: Context<Message>,
 ): Promise<Result<unknown>> {
   const regarding = objects.view.get('Node', '', node);

@@ -24,7 +24,7 @@ export async function startSafeNode(
   const place = await takePlace(registrationOf(ports, parts, signal), self);
   if (place === undefined) return undefined;
   mesh.setFacts({ nodeAddress: place.nodeAddress });
-  const driver = ports.pods.createDriver(place.loopbackRange);
+  const access = openPodAccess(node, parts, ports.pods.createDriver(place.loopbackRange));
   const health = system.spawn(
     'endpoint-health',
     endpointHealthActor,
@@ -33,7 +33,7 @@ export async function startSafeNode(
   );
   const tellRunning = (uid: string, isServing: boolean): void =>
     health.tell({ type: 'serves', uid, isServing });
-  const options = { node, safeMode, objects, driver, tellRunning };
+  const options = { node, safeMode, objects, driver: access.driver, tellRunning };
   system.spawn('safe-mode', safeModeActor, options, supervision);
-  return openPodAccess(node, parts, driver);
+  return access;
 }

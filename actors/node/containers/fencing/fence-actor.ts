@@ -59,6 +59,8 @@ interface FenceState {
 type Doing = Context<FenceMessage>;
 
 const RETRY_MS = 250;
+/** The usual renewals resume when this much is left of an extension. */
+const EXTENSION_LEFT_MS = 60_000;
 const BARRIER_TIMEOUT_MS = 3_000;
 /** If the zone does not answer, a start fails after this time and is tried again. */
 const START_TIMEOUT_MS = 10_000;
@@ -80,7 +82,7 @@ export const fenceActor: Actor<FenceMessage, FenceState, FenceArgs> = {
         return next.waiting.length === 0 ? next : look(next, ctx);
       }
       case 'retire':
-        message.settle(state.held);
+        message.settle(state.held ?? state.args.extension);
         return { ...state, isRetired: true };
       case 'answered':
         return answered({ ...state, isAsking: false }, message.outcome, ctx);
@@ -111,6 +113,10 @@ function look(state: FenceState, ctx: Doing): FenceState {
   if (state.isRetired) return state;
   ctx.after('look', RENEW_INTERVAL_MS, { type: 'look' });
   const { args, held } = state;
+  // A renewal would replace the long deadlines by short ones, while this run may still crash like the last.
+  const isExtended =
+    args.sinceBootMs() < (args.extension?.killAtMs ?? -Infinity) - EXTENSION_LEFT_MS;
+  if (isExtended && held === undefined && state.waiting.length === 0) return state;
   const next = { ...state, waiting: withoutTimedOut(state, ctx) };
   const local = writersHere(args).filter((pod) => needsNoLease(args, pod));
   if (local.length > 0 && !state.hasCaughtUp) {

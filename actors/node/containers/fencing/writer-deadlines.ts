@@ -31,6 +31,8 @@ export interface FenceArgs extends LeaseSource {
   readonly driver: Pick<ContainerDriver, 'setDeadline' | 'containers'>;
   /** Milliseconds on a clock that continues during suspension; only differences have a meaning. */
   readonly sinceBootMs: () => number;
+  /** The lease of a restart that this run obtained because the runs before it crashed. */
+  readonly extension?: HeldLease | undefined;
 }
 
 /** The most time that may pass until the engine reads the clock itself. */

@@ -3,11 +3,17 @@
 import { speaks } from '../../../../consensus/index.ts';
 import { failed, ok, SkeinError, wait } from '../../../../runtime/index.ts';
 import type { Clock, Result } from '../../../../runtime/index.ts';
-import { extensionKey, isExemptFromLease, leaseKeys } from '../../../kinds/pod/single-writer.ts';
+import {
+  extensionKey,
+  fenceKey,
+  isExemptFromLease,
+  leaseKeys,
+} from '../../../kinds/pod/single-writer.ts';
+import { evictionPolicy } from '../../../objects/eviction-policy.ts';
 import { graceMsOf } from '../pod/pod-life.ts';
 import { leasedWriters, setDeadline, uidOf, writersHere } from './writer-deadlines.ts';
 import type { FenceArgs } from './writer-deadlines.ts';
-import { heldLease, ownLeaseId, putLease, RESTART_LEASE_MS } from './writer-lease.ts';
+import { heldLease, ownLeaseId, putLease, RESTART_LEASE_MS, takeLease } from './writer-lease.ts';
 import type { HeldLease } from './writer-lease.ts';
 
 /** The longest grace period at a shutdown. systemd kills a service that takes 90 s to stop. */
@@ -18,7 +24,7 @@ const POLL_INTERVAL_MS = 100;
 export async function extendForRestart(
   args: FenceArgs,
   held: HeldLease | undefined,
-): Promise<Result<void>> {
+): Promise<Result<HeldLease | undefined>> {
   const { view } = args.store;
   if (held === undefined || leasedWriters(args).length === 0) return ok(undefined);
   if (!speaks(view, 'lease-extensions')) {
@@ -31,6 +37,24 @@ export async function extendForRestart(
   if (!put.ok) return put;
   const extension = heldLease(put.value, key, askedAtMs);
   await Promise.all(leasedWriters(args).map((pod) => setDeadline(args, extension, pod)));
+  return ok(extension);
+}
+
+/**
+ * After an unclean end, moves the writers' deadlines before the peer does anything that may crash it again. In a crash
+ * loop it obtains the lease of a restart, and resolves with it.
+ */
+export async function renewAfterCrash(
+  args: FenceArgs,
+  isCrashLoop: boolean,
+): Promise<Result<HeldLease | undefined>> {
+  const askedAtMs = args.sinceBootMs();
+  const taken = await takeLease(args, evictionPolicy(args.store.view).writerLeaseSeconds * 1_000);
+  if (!taken.ok) return taken;
+  const held = heldLease(taken.value, fenceKey(args.node), askedAtMs);
+  const extended = isCrashLoop ? await extendForRestart(args, held) : undefined;
+  if (extended?.ok === true) return extended;
+  await Promise.all(leasedWriters(args).map((pod) => setDeadline(args, held, pod)));
   return ok(undefined);
 }
 
