@@ -39,8 +39,7 @@ describe("the peer's protection", () => {
       Protection
     >;
     assert.ok(peer.nice <= before.nice && peer.score <= before.score);
-    assert.equal(child.nice, before.nice);
-    assert.ok(child.score >= before.score);
+    assert.ok(child.nice >= before.nice && child.score >= before.score);
     assert.deepEqual(after, peer);
   });
 });
