@@ -122,8 +122,8 @@ function keepSeries(
     targets: async () => {
       // Most nodes have nothing to scrape, and then their engine is not asked.
       let isAsked = false;
-      scrapeTargets(node, view, () => void (isAsked = true));
-      if (!isAsked) return [];
+      const plan = scrapeTargets(node, view, () => void (isAsked = true));
+      if (!isAsked) return plan;
       const places = await podPlaces(driver);
       return scrapeTargets(node, view, (uid) => places.get(uid));
     },

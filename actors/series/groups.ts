@@ -9,7 +9,7 @@ export const isOfGroup = (name: string, { labels: named, without }: Grouping): b
   without ? !named.includes(name) && !isNameLabel(name) : named.includes(name);
 
 /** The members of each group, by the text of its labels. */
-export function groupsOf<T extends { readonly labels: Labels }>(
+function groupsOf<T extends { readonly labels: Labels }>(
   all: readonly T[],
   isKept: (name: string) => boolean,
 ): ReadonlyMap<string, { readonly labels: Labels; readonly rows: readonly T[] }> {

@@ -32,17 +32,20 @@ const TURN_SAMPLES = 200_000;
 /** They sort, which takes ten times as long. */
 const SORTING: readonly string[] = ['quantile_over_time', 'mad_over_time'];
 
-/** For how many steps a function can be worked out without a pause, if there are so many samples for all of them. */
-export function stepsInTurn(
+/** How many samples a function visits for one step, if there are so many for all steps. Sorting counts tenfold. */
+export function visitsPerStep(
   name: string,
   { startMs, endMs }: Steps,
   rangeMs: number,
   samples: number,
 ): number {
   const inRange = samples * (rangeMs / (endMs - startMs + rangeMs));
-  const work = Math.max(1, inRange) * (SORTING.includes(name) ? 10 : 1);
-  return Math.max(1, Math.floor(TURN_SAMPLES / work));
+  return Math.max(1, inRange) * (SORTING.includes(name) ? 10 : 1);
 }
+
+/** For how many steps a function can be evaluated without a pause. */
+export const stepsInTurn = (visits: number): number =>
+  Math.max(1, Math.floor(TURN_SAMPLES / visits));
 
 /** One value for each step, each from the samples in the range that ends at that step. Ends never fall. */
 export function valuesAtSteps(

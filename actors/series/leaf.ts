@@ -2,6 +2,7 @@
 
 import type { Labels } from './labels.ts';
 import type { Matcher } from './matchers.ts';
+import type { OpenBudget } from './query-pool.ts';
 
 /**
  * In a list of values: there is none. Stored, it is a stale mark: the series ended here, because its target or the
@@ -127,14 +128,20 @@ export interface MetricDescription {
 /**
  * All peers' samples. Each promise is rejected with a `QuestionError` when more than `SERIES_LIMIT` series or
  * `VALUES_LIMIT` values would answer, since a sum over a part of them is wrong. A peer that is silent is no error: it is
- * missing. The matchers of a question already leave out what the asker may not read.
+ * missing. The matchers of a question already leave out what the asker may not read. `user` is charged for the
+ * memory: see `OpenBudget`.
  */
 export interface LeafSource {
+  /** For evaluating a query, from the same memory as reading its series. */
+  readonly openBudget: OpenBudget;
   /**
    * One list of series for each question, in their order. Series without a value are left out. Several peers may know
    * the same series, for example when a pod has moved: each one's answer is handed over, and the evaluator joins them.
    */
-  readonly answer: (questions: readonly LeafQuestion[]) => Promise<{
+  readonly answer: (
+    questions: readonly LeafQuestion[],
+    user?: string,
+  ) => Promise<{
     readonly series: readonly (readonly LeafSeries[])[];
     readonly missing: Missing;
   }>;
@@ -147,9 +154,13 @@ export interface LeafSource {
     fromMs: number,
     untilMs: number,
     only?: string,
+    user?: string,
   ) => Promise<{ readonly series: readonly Labels[]; readonly missing: Missing }>;
   /** What is known of metrics whose series fit one of the selectors. */
-  readonly describe: (selectors: readonly (readonly Matcher[])[]) => Promise<{
+  readonly describe: (
+    selectors: readonly (readonly Matcher[])[],
+    user?: string,
+  ) => Promise<{
     readonly metrics: readonly MetricDescription[];
     readonly missing: Missing;
   }>;
@@ -157,5 +168,8 @@ export interface LeafSource {
    * The newest value of each series that fits one of the selectors, as `sampleLine` writes it, and a comment for each
    * peer that is missing. Peer follows peer, so there may be any number of series.
    */
-  readonly newest: (selectors: readonly (readonly Matcher[])[]) => AsyncIterable<string>;
+  readonly newest: (
+    selectors: readonly (readonly Matcher[])[],
+    user?: string,
+  ) => AsyncIterable<string>;
 }

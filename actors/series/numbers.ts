@@ -11,7 +11,9 @@ export function numberOf(text: string): number {
   const digits = text.replace(/^[+-]/, '').replaceAll('_', '').toLowerCase();
   if (Object.hasOwn(words, digits)) return sign * words[digits]!;
   if (/^0[0-7]+$/.test(digits)) return sign * parseInt(digits, 8);
-  return /^(0x[\da-f]+|(\d+\.?\d*|\.\d+)(e[+-]?\d+)?)$/.test(digits) ? sign * Number(digits) : NaN;
+  return /^(0x[\da-f]+|(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?)$/.test(digits)
+    ? sign * Number(digits)
+    : NaN;
 }
 
 /** As answers show a value: `0.5`, `1e+21`, `+Inf`. */

@@ -1,8 +1,23 @@
 // A question that cannot be answered, with what the asker can do about it.
 
+/** Messages quote queries and labels, which may be long. The middle of a longer one is left out. */
+const MESSAGE_LIMIT = 1_000;
+
+export const shortened = (message: string): string =>
+  message.length <= MESSAGE_LIMIT
+    ? message
+    : `${message.slice(0, MESSAGE_LIMIT / 2)}…${message.slice(1 - MESSAGE_LIMIT / 2)}`;
+
 export class QuestionError extends Error {
   override readonly name = 'QuestionError';
+
+  constructor(message: string) {
+    super(shortened(message));
+  }
 }
+
+/** The query is refused because of other queries, and may succeed later. */
+export class OverloadError extends QuestionError {}
 
 /** The same, about one place of the question's text: `1:5: ...` is the fifth letter of the first line. */
 export function errorAt(text: string, at: number, problem: string): QuestionError {

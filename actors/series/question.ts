@@ -1,13 +1,15 @@
 // The face of the language: a question in PromQL, and its answer from the samples of all peers.
 
-import { Evaluation, type Later, type Notes, type Rest } from './evaluation/evaluation.ts';
+import { Evaluation, type Later, type Notes } from './evaluation/evaluation.ts';
 import { plannerOf } from './evaluation/plan.ts';
 import type { Planner } from './evaluation/planner.ts';
 import { isRange, planSamples } from './evaluation/ranges.ts';
 import { shownRows, withoutName } from './evaluation/rows.ts';
-import { compareLabels, type Labels } from './labels.ts';
+import { sortedByLabels } from './evaluation/sorting.ts';
+import type { Labels } from './labels.ts';
 import { LOOKBACK_MS, type LeafSource, type Missing, type Samples, type Steps } from './leaf.ts';
 import type { Matcher } from './matchers.ts';
+import { QueryBudget } from './query-budget.ts';
 import { QuestionError } from './question-error.ts';
 import { typeWords } from './syntax/expression.ts';
 import { parseQuestion } from './syntax/parser.ts';
@@ -20,8 +22,10 @@ export interface Question {
   readonly readable?: readonly (readonly Matcher[])[];
   /** How long a sample counts as the newest one. */
   readonly lookbackMs?: number;
-  /** Lets others work in between. Default: nobody else has to. */
-  readonly rest?: Rest;
+  /** Afterwards it holds the memory of the result. Default: the usual limits, and no pauses. */
+  readonly budget?: QueryBudget;
+  /** Who is charged for reading the series. */
+  readonly user?: string;
 }
 
 export interface AnswerRow {
@@ -50,13 +54,13 @@ export async function answerQuestion(
   source: Pick<LeafSource, 'answer'>,
   question: Question,
 ): Promise<Answer> {
-  const defaults = { readable: [[]], lookbackMs: LOOKBACK_MS, rest: () => undefined };
+  const defaults = { readable: [[]], lookbackMs: LOOKBACK_MS, budget: new QueryBudget() };
   const evaluation = new Evaluation({ ...defaults, ...question });
   const { text, steps } = question;
   evaluation.requireSteps(steps);
   const planner = plannerOf(evaluation, steps);
   const value = planValue(text, planner);
-  const missing = await evaluation.answer(source);
+  const missing = await evaluation.answer(source, question.user);
   return { value: await value(), missing, ...evaluation.notes };
 }
 
@@ -87,8 +91,10 @@ function planValue(text: string, planner: Planner): Later<AnswerValue> {
   }
   const rows = planner.vector(node);
   return async () => {
-    const shown = shownRows(await rows());
-    const sorted = isInstant ? shown : shown.toSorted((a, b) => compareLabels(a.labels, b.labels));
-    return { type: 'vector', rows: sorted };
+    const shown = await shownRows(planner.budget, await rows());
+    return {
+      type: 'vector',
+      rows: isInstant ? shown : await sortedByLabels(planner.budget, shown),
+    };
   };
 }

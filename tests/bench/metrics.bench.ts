@@ -13,6 +13,7 @@ import { openSeriesStore } from '../../actors/node/metrics/store/series-store.ts
 import type { SeriesStore } from '../../actors/node/metrics/store/series-store.ts';
 import { nodeDisk } from '../../consensus/index.ts';
 import { createRingLogger, createSeededRandom, createSystemClock } from '../../runtime/index.ts';
+import { withoutPauses } from '../actors/node/metrics/store-fixture.ts';
 
 const START_MS = 1.8e12;
 const PERIOD_MS = 30_000;
@@ -66,7 +67,7 @@ async function keep(directory: string, count: number, until: number) {
     const beganMs = cpuMs();
     const head = store.head();
     const table = openTable(head, 'app', ['namespace', 'shop', 'pod', 'web-0'], false);
-    const read = readExported(said, table, (one) => head.texts[one]!, Infinity);
+    const read = withoutPauses(readExported(said, table, (one) => head.texts[one]!, Infinity));
     if (!read.ok) throw read.error;
     const doneMs = cpuMs();
     await store.add(START_MS + row * PERIOD_MS, [read.value]);

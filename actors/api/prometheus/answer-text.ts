@@ -1,7 +1,7 @@
 // Answers as Prometheus' API writes them: series by series, so that a long answer blocks nobody.
 
 import { labelPairs, type Labels } from '../../series/labels.ts';
-import { NO_VALUE, type Steps } from '../../series/leaf.ts';
+import { NO_VALUE, type Missing, type Steps } from '../../series/leaf.ts';
 import { numberText } from '../../series/numbers.ts';
 import type { Answer, AnswerValue } from '../../series/question.ts';
 
@@ -62,7 +62,7 @@ function written(value: AnswerValue, { startMs, stepMs }: Steps): Written {
 }
 
 /** What an answer says besides, if there is anything. */
-export function notesText(warnings: readonly string[], infos: readonly string[] = []): string {
+function notesText(warnings: readonly string[], infos: readonly string[] = []): string {
   const text = (name: string, notes: readonly string[]): string =>
     notes.length === 0 ? '' : `,"${name}":${JSON.stringify(notes)}`;
   return text('warnings', warnings) + text('infos', infos);
@@ -82,4 +82,16 @@ export function* answerPieces(answer: Answer, steps: Steps, limit: number): Gene
   const cut = parts.length > limit ? [`${parts.length - limit} more series are left out`] : [];
   const notes = notesText([...answer.missing, ...answer.warnings, ...cut], answer.infos);
   yield Buffer.from(`${isList ? ']' : ''}}${notes}}`);
+}
+
+/** A result that is a JSON array or object, item by item. */
+export function* listPieces<T>(
+  brackets: '[]' | '{}',
+  items: readonly T[],
+  textOf: (item: T) => string,
+  missing: Missing,
+): Generator<Uint8Array> {
+  yield Buffer.from(`{"status":"success","data":${brackets[0]}`);
+  for (const [at, item] of items.entries()) yield Buffer.from((at === 0 ? '' : ',') + textOf(item));
+  yield Buffer.from(`${brackets[1]}${notesText(missing)}}`);
 }

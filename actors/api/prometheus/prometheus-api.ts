@@ -1,21 +1,36 @@
 // Prometheus' API below /prometheus, so that Grafana and promtool ask this peer as if it were one.
 
 import { Readable as Stream } from 'node:stream';
-import { labelPairs, labelValue, METRIC_NAME, type Labels } from '../../series/labels.ts';
-import type { LeafSource, Missing, Steps } from '../../series/leaf.ts';
+import { sorted } from '../../series/evaluation/sorting.ts';
+import { labelValue, METRIC_NAME, type Labels } from '../../series/labels.ts';
+import type { LeafSource, MetricDescription, Missing, Steps } from '../../series/leaf.ts';
 import type { Matcher } from '../../series/matchers.ts';
 import { answerQuestion } from '../../series/question.ts';
-import { QuestionError } from '../../series/question-error.ts';
-import { parseSelector } from '../../series/syntax/parser.ts';
+import {
+  EVALUATION_WORK_LIMIT,
+  labelBytes,
+  labelWork,
+  type QueryBudget,
+} from '../../series/query-budget.ts';
+import { OverloadError, QuestionError } from '../../series/question-error.ts';
+import { parseSelectors } from '../../series/syntax/parser.ts';
 import type { GatewayOptions } from '../options.ts';
-import { createPace } from '../pace.ts';
+import { chargedUser, createQuerySlots, type TakeSlot } from '../query-slots.ts';
 import type { ApiRequest, ApiResponse, User } from '../request/api-request.ts';
 import { text } from '../request/api-request.ts';
 import { methodNotAllowed, noSuchPath } from '../status.ts';
-import { answerPieces, labelsObject, notesText } from './answer-text.ts';
+import { answerPieces, labelsObject, listPieces } from './answer-text.ts';
+import { budgetedPieces } from './budgeted-pieces.ts';
 import { firingAlerts, type FiringAlert } from './firing-alerts.ts';
 import { PROMETHEUS_ROOT } from './prometheus-path.ts';
-import { durationIn, formOfQuestion, limitIn, stepsIn, timeIn } from './question-form.ts';
+import {
+  durationIn,
+  FORM_LIMIT_BYTES,
+  formOfQuestion,
+  limitIn,
+  stepsIn,
+  timeIn,
+} from './question-form.ts';
 import { readableSeries, type Readable } from './readable-series.ts';
 
 const API = 'api/v1/';
@@ -27,42 +42,79 @@ const TEXT_TYPE = { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' }
 /** The release whose API this is. Grafana offers what it knows of that one. */
 const LIKE_VERSION = '3.0.0';
 
+const SLOTS = { what: 'queries', slots: 20, slotsPerUser: 10 };
+/** Those of each API server. */
+const slotsOf = new WeakMap<LeafSource, TakeSlot>();
+
 interface Asked {
   readonly options: GatewayOptions;
   readonly source: LeafSource;
   readonly user: User;
+  /** The account that the slot and the memory are charged to. */
+  readonly charged: string;
   readonly form: URLSearchParams;
   readonly readable: Readable;
   readonly nowMs: number;
 }
 
-const success = (data: unknown, missing: Missing = []): ApiResponse =>
-  text(`{"status":"success","data":${JSON.stringify(data)}${notesText(missing)}}`, 200, JSON_TYPE);
+const success = (data: unknown): ApiResponse =>
+  text(JSON.stringify({ status: 'success', data }), 200, JSON_TYPE);
 
-async function answered(asked: Asked, steps: Steps): Promise<ApiResponse> {
-  const { form, source, readable, options } = asked;
+function failure(status: 400 | 413 | 429, error: string): ApiResponse {
+  const isOverload = status === 429;
+  const body = { status: 'error', errorType: isOverload ? 'unavailable' : 'bad_data', error };
+  const headers = { ...JSON_TYPE, ...(isOverload && { 'retry-after': '1' }) };
+  return text(JSON.stringify(body), status, headers);
+}
+
+/** Runs a query in a slot and within a budget. The budget stays open until the result is sent. */
+async function limited(
+  { source, options: { clock }, charged }: Asked,
+  run: (budget: QueryBudget) => Promise<Iterator<Uint8Array>>,
+): Promise<ApiResponse> {
+  const takeSlot = slotsOf.get(source) ?? createQuerySlots({ ...SLOTS, clock });
+  slotsOf.set(source, takeSlot);
+  const slot = await takeSlot(charged);
+  if (!slot.ok) throw new OverloadError(slot.error.message);
+  const budget = source.openBudget(EVALUATION_WORK_LIMIT, charged);
+  try {
+    const pieces = budgetedPieces(await run(budget), budget, clock);
+    return { type: 'pieces', status: 200, headers: JSON_TYPE, pieces };
+  } catch (error) {
+    budget.close();
+    throw error;
+  } finally {
+    slot.value();
+  }
+}
+
+function answered(asked: Asked, steps: Steps): Promise<ApiResponse> {
+  const { form, source, readable, charged } = asked;
   const limit = limitIn(form);
   const lookbackMs = durationIn(form, 'lookback_delta');
-  const answer = await answerQuestion(source, {
-    text: form.get('query') ?? '',
-    steps,
-    readable,
-    rest: createPace(options.clock).rest,
-    ...(lookbackMs !== undefined && { lookbackMs }),
+  return limited(asked, async (budget) => {
+    const answer = await answerQuestion(source, {
+      text: form.get('query') ?? '',
+      steps,
+      readable,
+      budget,
+      user: charged,
+      ...(lookbackMs !== undefined && { lookbackMs }),
+    });
+    return answerPieces(answer, steps, limit);
   });
-  const pieces = answerPieces(answer, steps, limit);
-  return { type: 'pieces', status: 200, headers: JSON_TYPE, pieces };
 }
 
 /** What `match[]` selects of what may be read. Without any it is all of that. */
 function selectorsOf({ form, readable }: Asked): readonly (readonly Matcher[])[] {
-  const given = form.getAll('match[]').map((one) => parseSelector(one).matchers);
+  const given = parseSelectors(form.getAll('match[]'));
   const wanted = given.length === 0 ? [[]] : given;
   return wanted.flatMap((matchers) => readable.map((more) => [...matchers, ...more]));
 }
 
 async function found(
   asked: Asked,
+  budget: QueryBudget,
   only?: string,
 ): Promise<{ series: readonly Labels[]; missing: Missing }> {
   const selectors = selectorsOf(asked);
@@ -71,24 +123,40 @@ async function found(
     timeIn(asked.form, 'start', 0),
     timeIn(asked.form, 'end', asked.nowMs),
   ];
-  return asked.source.find(selectors, fromMs, untilMs, only);
+  const result = await asked.source.find(selectors, fromMs, untilMs, only, asked.charged);
+  for (const labels of result.series) budget.hold(labelBytes(labels));
+  return result;
 }
 
-const sorted = (texts: Iterable<string>, { form }: Asked): readonly string[] =>
-  [...new Set(texts)].sort().slice(0, limitIn(form));
+/** Label names, or the values of the label `only`: sorted, and each once. */
+const texts = (asked: Asked, only: string): Promise<ApiResponse> =>
+  limited(asked, async (budget) => {
+    const { series, missing } = await found(asked, budget, only);
+    const distinct = new Set<string>();
+    await budget.each(series, labelWork, (labels) => {
+      if (only !== '') distinct.add(labelValue(labels, only));
+      else for (let at = 0; at < labels.length; at += 2) distinct.add(labels[at]!);
+    });
+    distinct.delete('');
+    const ordered = await sorted(budget, [...distinct], 2, (a, b) => (a < b ? -1 : 1));
+    return listPieces('[]', ordered.slice(0, limitIn(asked.form)), JSON.stringify, missing);
+  });
 
-async function metadata(asked: Asked): Promise<ApiResponse> {
-  const name = asked.form.get('metric') ?? '';
-  const named: readonly Matcher[] =
-    name === '' ? [] : [{ label: METRIC_NAME, operator: '=', value: name }];
-  const selectors = asked.readable.map((matchers) => [...named, ...matchers]);
-  const { metrics, missing } =
-    selectors.length === 0 ? { metrics: [], missing: [] } : await asked.source.describe(selectors);
-  const told = metrics
-    .slice(0, limitIn(asked.form))
-    .map(({ name: metric, type, help, unit }) => [metric, [{ type, help, unit }]] as const);
-  return success(Object.fromEntries(told), missing);
-}
+const metadata = (asked: Asked): Promise<ApiResponse> =>
+  limited(asked, async (budget) => {
+    const metric = asked.form.get('metric') ?? '';
+    const named: readonly Matcher[] =
+      metric === '' ? [] : [{ label: METRIC_NAME, operator: '=', value: metric }];
+    const selectors = asked.readable.map((matchers) => [...named, ...matchers]);
+    const { metrics, missing } =
+      selectors.length === 0
+        ? { metrics: [], missing: [] }
+        : await asked.source.describe(selectors, asked.charged);
+    for (const { name, help, unit } of metrics) budget.hold(labelBytes([name, help, unit]));
+    const entry = ({ name, type, help, unit }: MetricDescription): string =>
+      `${JSON.stringify(name)}:${JSON.stringify([{ type, help, unit }])}`;
+    return listPieces('{}', metrics.slice(0, limitIn(asked.form)), entry, missing);
+  });
 
 const alertsOf = ({ options, user }: Asked): ReturnType<typeof firingAlerts> =>
   firingAlerts(
@@ -127,14 +195,13 @@ const answers: Readonly<Record<string, (asked: Asked) => ApiResponse | Promise<A
   query_range: (asked) => answered(asked, stepsIn(asked.form)),
   series: async (asked) => {
     if (!asked.form.has('match[]')) throw new QuestionError('match[] is missing: select series');
-    const { series, missing } = await found(asked);
-    return success(series.slice(0, limitIn(asked.form)).map(labelsObject), missing);
+    return limited(asked, async (budget) => {
+      const { series, missing } = await found(asked, budget);
+      const object = (labels: Labels): string => JSON.stringify(labelsObject(labels));
+      return listPieces('[]', series.slice(0, limitIn(asked.form)), object, missing);
+    });
   },
-  labels: async (asked) => {
-    const { series, missing } = await found(asked, '');
-    const names = series.flatMap((labels) => [...labelPairs(labels)].map(([name]) => name));
-    return success(sorted(names, asked), missing);
-  },
+  labels: (asked) => texts(asked, ''),
   metadata,
   rules,
   alerts: async (asked) => success({ alerts: await alertsOf(asked) }),
@@ -172,17 +239,10 @@ function labelName(segment: string): string {
     );
 }
 
-async function valuesOf(asked: Asked, segment: string): Promise<ApiResponse> {
-  const name = labelName(segment);
-  const { series, missing } = await found(asked, name);
-  const values = series.map((labels) => labelValue(labels, name)).filter((value) => value !== '');
-  return success(sorted(values, asked), missing);
-}
-
 /** The newest values, for a Prometheus that keeps them elsewhere or longer. */
 function federated(asked: Asked): ApiResponse {
   const selectors = selectorsOf(asked);
-  const lines = selectors.length === 0 ? [] : asked.source.newest(selectors);
+  const lines = selectors.length === 0 ? [] : asked.source.newest(selectors, asked.charged);
   const stream = Stream.from(lines, { objectMode: false });
   return { type: 'stream', status: 200, headers: TEXT_TYPE, stream };
 }
@@ -193,7 +253,7 @@ async function answerAt(asked: Asked, path: string): Promise<ApiResponse> {
   if (!path.startsWith(API)) throw noSuchPath();
   const place = path.slice(API.length);
   const [, label] = LABEL.exec(place) ?? [];
-  if (label !== undefined) return valuesOf(asked, label);
+  if (label !== undefined) return texts(asked, labelName(label));
   if (!Object.hasOwn(answers, place)) throw noSuchPath();
   return answers[place]!(asked);
 }
@@ -208,14 +268,17 @@ export async function answerPrometheus(
   const { series: source, objects, authorization, clock } = options;
   if (source === undefined) throw noSuchPath();
   if (!['GET', 'HEAD', 'POST'].includes(request.method)) throw methodNotAllowed();
+  if (request.body.length > FORM_LIMIT_BYTES) {
+    return failure(413, `the form is too large, the limit is ${FORM_LIMIT_BYTES / 1024} KiB`);
+  }
   const readable = readableSeries(objects.view, authorization.authorize, user);
   const form = formOfQuestion(request);
-  const asked = { options, source, user, form, readable, nowMs: clock.wallMs() };
+  const charged = chargedUser(user.name);
+  const asked = { options, source, user, charged, form, readable, nowMs: clock.wallMs() };
   try {
     return await answerAt(asked, path.slice(PROMETHEUS_ROOT.length));
   } catch (error) {
     if (!(error instanceof QuestionError)) throw error;
-    const said = { status: 'error', errorType: 'bad_data', error: error.message };
-    return text(JSON.stringify(said), 400, JSON_TYPE);
+    return failure(error instanceof OverloadError ? 429 : 400, error.message);
   }
 }

@@ -6,6 +6,9 @@ import { durationMs } from '../../series/syntax/durations.ts';
 import type { Steps } from '../../series/leaf.ts';
 import type { ApiRequest } from '../request/api-request.ts';
 
+/** Enough for the longest query, percent-encoded. */
+export const FORM_LIMIT_BYTES = 256 * 1024;
+
 /** Those of a posted form come first. */
 export function formOfQuestion({ method, query, body }: ApiRequest): URLSearchParams {
   if (method !== 'POST') return query;

@@ -1,14 +1,20 @@
 // One turn of collecting: what this peer measures itself, and what pods of this node export.
 
-import type { Clock } from '../../../runtime/index.ts';
+import { createTurns, failed, SkeinError, wait } from '../../../runtime/index.ts';
+import type { Clock, Result } from '../../../runtime/index.ts';
 import { labelsKey } from '../../series/labels.ts';
 import type { Labels } from '../../series/labels.ts';
 import { createDescriptions } from './descriptions.ts';
 import type { Descriptions } from './descriptions.ts';
-import type { Scrape, ScrapeTarget } from './scrape/scrape-target.ts';
+import { metricsFindings } from './metrics-findings.ts';
+import type { MetricsState } from './metrics-findings.ts';
+import { scrapeOrder } from './scrape/scrape-order.ts';
+import type { Scrape, ScrapePlan, ScrapeProblem, ScrapeTarget } from './scrape/scrape-target.ts';
 import { readExported } from './scrape/scrape-text.ts';
+import { createSeriesQuota } from './series-quota.ts';
+import type { SeriesQuota } from './series-quota.ts';
 import { openTable } from './store/series-head.ts';
-import type { Reading } from './store/series-head.ts';
+import type { Reading, SeriesHead } from './store/series-head.ts';
 import type { SeriesStore } from './store/series-store.ts';
 
 /** What this peer measures, in Prometheus' text format. */
@@ -27,12 +33,11 @@ const ASKED_LIMIT = 8;
 const ASKING_LIMIT_MS = 15_000;
 /** A target that does not answer is told the second time: it may only be starting. */
 const FAILED_LIMIT = 2;
-const TOLD_LIMIT = 16;
 
 export interface CollectorParts {
   readonly store: () => Promise<SeriesStore>;
   readonly readOwn: () => Promise<readonly OwnExport[]>;
-  readonly targets: () => Promise<readonly ScrapeTarget[]>;
+  readonly targets: () => Promise<ScrapePlan>;
   readonly scrape: Scrape;
   readonly clock: Clock;
 }
@@ -44,95 +49,132 @@ export interface Collector {
   readonly description: Descriptions['of'];
 }
 
-interface Failure {
-  readonly sentence: string;
+interface Failure extends ScrapeProblem {
   readonly times: number;
+}
+
+/** What all targets of one turn share. */
+interface Turn extends Pick<CollectorParts, 'scrape' | 'clock'> {
+  readonly head: SeriesHead;
+  readonly quota: SeriesQuota;
+  readonly descriptions: Descriptions;
+  readonly signal: AbortSignal;
+}
+
+async function read(
+  { head, clock }: Turn,
+  { key, labels, text }: OwnExport,
+  isOwn: boolean,
+): Promise<Result<Reading>> {
+  // A pod may get another address or other labels.
+  const table = openTable(head, `${key} ${labelsKey(labels)}`, labels, isOwn);
+  const limit = isOwn ? Infinity : SAMPLES_LIMIT + ADDED_SAMPLES;
+  const slices = readExported(text, table, (series) => head.texts[series]!, limit);
+  let next = slices.next();
+  for (; next.done !== true; next = slices.next()) await wait(clock, 0);
+  return next.value;
+}
+
+function describe({ descriptions }: Turn, { table, added }: Reading, text: string): void {
+  descriptions.learn(table, text, added.length > 0);
+}
+
+/** Records the samples of a target, or `up` 0. Resolves with the reason for that. */
+async function record(
+  turn: Turn,
+  target: ScrapeTarget,
+  body: Result<Buffer | string>,
+  tookMs: number,
+): Promise<SkeinError | undefined> {
+  const health = (up: 0 | 1): string => `\nup ${up}\nscrape_duration_seconds ${tookMs / 1_000}\n`;
+  const text = body.ok ? body.value.toString() + health(1) : '';
+  const exported = body.ok ? await read(turn, { ...target, text }, false) : body;
+  if (exported.ok) describe(turn, exported.value, text);
+  const reading = exported.ok ? exported : await read(turn, { ...target, text: health(0) }, false);
+  if (reading.ok) turn.quota.offer(reading.value);
+  return exported.ok ? undefined : exported.error;
+}
+
+/** Resolves with the targets that failed, by their keys. */
+async function scrapeAll(
+  turn: Turn,
+  targets: readonly ScrapeTarget[],
+  before: ReadonlyMap<string, Failure>,
+): Promise<ReadonlyMap<string, Failure>> {
+  const { scrape, clock, signal } = turn;
+  const failures = new Map<string, Failure>();
+  // Those that failed come last, so they cannot keep others from their turn.
+  const order = scrapeOrder(
+    targets.toSorted((a, b) => Number(before.has(a.key)) - Number(before.has(b.key))),
+  );
+  const untilMs = clock.monotonicMs() + ASKING_LIMIT_MS;
+  const why = `other targets used up the ${ASKING_LIMIT_MS / 1_000} s in which scrapes may begin`;
+  const skipped = failed(new SkeinError('unavailable', why));
+  // One body at a time is on the heap.
+  const inTurn = createTurns();
+  const work = async (): Promise<void> => {
+    for (const { target, namespace, done } of order) {
+      const beganMs = clock.monotonicMs();
+      const body = beganMs < untilMs ? await scrape(target.address, signal) : skipped;
+      const tookMs = clock.monotonicMs() - beganMs;
+      const error = await inTurn('parse', () => record(turn, target, body, tookMs));
+      done(clock.monotonicMs() - beganMs);
+      if (body === skipped) await wait(clock, 0);
+      if (error === undefined) continue;
+      const earlier = before.get(target.key);
+      const times = error.code === 'unavailable' ? (earlier?.times ?? 0) + 1 : FAILED_LIMIT;
+      const sentence = `pod ${target.name} gives no metrics: ${error.message}`;
+      const isKnown = body === skipped && earlier !== undefined;
+      failures.set(target.key, {
+        namespace,
+        times,
+        sentence: isKnown ? earlier.sentence : sentence,
+      });
+    }
+  };
+  await Promise.all(Array.from({ length: ASKED_LIMIT }, work));
+  return failures;
 }
 
 export function createCollector(parts: CollectorParts): Collector {
   const { readOwn, scrape, clock } = parts;
   const descriptions = createDescriptions();
-  let failures = new Map<string, Failure>();
-  let refused = 0;
+  let failures: ReadonlyMap<string, Failure> = new Map();
+  let state: Omit<MetricsState, 'diskTrouble'> = { ownRefused: 0, usage: [], problems: [] };
   let store: SeriesStore | undefined;
 
   const collect: Collector['collect'] = async (signal) => {
     store = await parts.store();
     const head = store.head();
     const atMs = clock.wallMs();
-    const read = (key: string, labels: Labels, isOwn: boolean, text: string, limit: number) => {
-      // A pod may get another address or other labels.
-      const table = openTable(head, `${key} ${labelsKey(labels)}`, labels, isOwn);
-      return readExported(text, table, (series) => head.texts[series]!, limit);
-    };
-    const readings: Reading[] = [];
-    const keep = (reading: Reading, text: string): void => {
-      readings.push(reading);
-      descriptions.learn(reading.table, text, reading.added.length > 0);
-    };
-    for (const { key, labels, text } of await readOwn()) {
-      const exported = read(key, labels, true, text, Infinity);
-      if (!exported.ok) throw exported.error;
-      keep(exported.value, text);
+    const turn = { head, quota: createSeriesQuota(head), descriptions, scrape, clock, signal };
+    const own: Reading[] = [];
+    for (const exported of await readOwn()) {
+      const reading = await read(turn, exported, true);
+      if (!reading.ok) throw reading.error;
+      describe(turn, reading.value, exported.text);
+      own.push(reading.value);
     }
-
-    const failed = new Map<string, Failure>();
-    const ask = async ({ key, name, labels, address }: ScrapeTarget): Promise<void> => {
-      const beganMs = clock.monotonicMs();
-      const answer = await scrape(address, signal);
-      const seconds = (clock.monotonicMs() - beganMs) / 1_000;
-      const told = (isUp: number): string => `\nup ${isUp}\nscrape_duration_seconds ${seconds}\n`;
-      const limit = SAMPLES_LIMIT + ADDED_SAMPLES;
-      const text = answer.ok ? answer.value + told(1) : '';
-      const exported = answer.ok ? read(key, labels, false, text, limit) : answer;
-      if (exported.ok) {
-        keep(exported.value, text);
-        return;
-      }
-      const { code, message } = exported.error;
-      const times = code === 'unavailable' ? (failures.get(key)?.times ?? 0) + 1 : FAILED_LIMIT;
-      failed.set(key, { sentence: `pod ${name} gives no metrics: ${message}`, times });
-      const down = read(key, labels, false, told(0), limit);
-      if (down.ok) readings.push(down.value);
-    };
     let unknown: unknown;
-    const wanted = await parts.targets().catch((error: unknown): readonly ScrapeTarget[] => {
+    const plan = await parts.targets().catch((error: unknown): ScrapePlan => {
       unknown = error;
-      return [];
+      return { targets: [], problems: [] };
     });
-    // Those that failed come last, so they cannot keep others from their turn.
-    const targets = [...wanted]
-      .sort((a, b) => Number(failures.has(a.key)) - Number(failures.has(b.key)))
-      .values();
-    const untilMs = clock.monotonicMs() + ASKING_LIMIT_MS;
-    const askInTurn = async (): Promise<void> => {
-      for (const target of targets) {
-        const before = failures.get(target.key);
-        if (clock.monotonicMs() < untilMs) await ask(target);
-        else if (before !== undefined) failed.set(target.key, before);
-      }
-    };
-    await Promise.all(Array.from({ length: ASKED_LIMIT }, askInTurn));
+    const found = await scrapeAll(turn, plan.targets, failures);
     if (signal.aborted) return;
-    failures = failed;
+    failures = found;
     descriptions.endTurn();
-    refused = await store.add(atMs, readings);
+    const { readings, usage, isCrowded } = turn.quota.allot();
+    const ownRefused = await store.add(atMs, [...own, ...readings], isCrowded);
+    const lasting = [...failures.values()].filter(({ times }) => times >= FAILED_LIMIT);
+    state = { ownRefused, usage, problems: [...plan.problems, ...lasting] };
     // Without an engine no pod can be asked. What the machine does meanwhile is kept all the same.
     if (unknown !== undefined) throw unknown;
   };
 
   return {
     collect,
-    troubles: () => {
-      const disk = store?.trouble();
-      return [
-        ...(disk === undefined ? [] : [`metrics cannot be written to the disk: ${disk}`]),
-        ...(refused === 0 ? [] : [`there are too many series: ${refused} new ones are not kept`]),
-        ...[...failures.values()]
-          .filter(({ times }) => times >= FAILED_LIMIT)
-          .map(({ sentence }) => sentence),
-      ].slice(0, TOLD_LIMIT);
-    },
+    troubles: () => metricsFindings({ ...state, diskTrouble: store?.trouble() }),
     description: descriptions.of,
   };
 }

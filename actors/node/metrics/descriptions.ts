@@ -5,8 +5,22 @@ import type { MetricDescription } from '../../series/leaf.ts';
 import { readDescriptions } from './scrape/scrape-text.ts';
 import type { SeriesTable } from './store/series-head.ts';
 
-/** For each namespace, and for what this peer measures itself. */
-const DESCRIPTIONS_LIMIT = 5_000;
+/** For all descriptions, in characters. Each namespace has an equal share, and so has this peer. */
+const SIZE_LIMIT = 8 * 1024 * 1024;
+/** Shares are never larger than with so many owners. */
+const LEAST_OWNERS = 4;
+
+const sizeOf = ({ name, help, unit }: MetricDescription): number =>
+  100 + name.length + help.length + unit.length;
+
+/** Forgets the descriptions beyond `share`, the newest first. */
+function trim(descriptions: Map<string, MetricDescription>, share: number): void {
+  let size = 0;
+  for (const [name, description] of descriptions) {
+    size += sizeOf(description);
+    if (size > share) descriptions.delete(name);
+  }
+}
 
 export type Teller = Pick<SeriesTable, 'labels' | 'isOwn'>;
 
@@ -31,10 +45,11 @@ export function createDescriptions(): Descriptions {
       now.set(table.key, owner);
       if (!hasNewSeries && before.has(table.key)) return;
       const its = known.get(owner) ?? new Map<string, MetricDescription>();
+      const isNewOwner = !known.has(owner);
       known.set(owner, its);
-      for (const description of readDescriptions(text)) {
-        if (its.size < DESCRIPTIONS_LIMIT) its.set(description.name, description);
-      }
+      for (const description of readDescriptions(text)) its.set(description.name, description);
+      const share = SIZE_LIMIT / Math.max(LEAST_OWNERS, known.size);
+      for (const one of isNewOwner ? known.values() : [its]) trim(one, share);
     },
     endTurn: () => {
       const owners = new Set(now.values());

@@ -1,10 +1,11 @@
 // Aggregations: many series become one for each group, or a few of them are chosen.
 
 import { exactMean, exactVariance } from '../exact-sum.ts';
-import { groupsOf, isOfGroup, ofParts, presentAt } from '../groups.ts';
+import { isOfGroup, ofParts, presentAt } from '../groups.ts';
 import { chosenLabels, labelsKey, withLabel, type Labels } from '../labels.ts';
 import { FOLDS, NO_VALUE, SERIES_LIMIT, VALUES_LIMIT } from '../leaf.ts';
 import { plainText } from '../numbers.ts';
+import { labelBytes, seriesWork } from '../query-budget.ts';
 import { QuestionError } from '../question-error.ts';
 import { quantileOf } from '../quantile.ts';
 import type { AggregationNode, Grouping } from '../syntax/expression.ts';
@@ -13,7 +14,7 @@ import { chosenRows, isChoice, requireNumbers } from './choices.ts';
 import type { Later } from './evaluation.ts';
 import type { Planner } from './planner.ts';
 import { isForPeers, planOverRange } from './ranges.ts';
-import { emptyValues, type Row } from './rows.ts';
+import { emptyValues, groupedRows, type Row } from './rows.ts';
 
 /** From the values of a group at one step, of which there is at least one, to a single one. */
 const reductions: Readonly<Record<string, (values: Float64Array, parameter: number) => number>> = {
@@ -27,7 +28,7 @@ const reductions: Readonly<Record<string, (values: Float64Array, parameter: numb
 };
 
 async function reduced(
-  { evaluation, count }: Planner,
+  { budget, count }: Planner,
   labels: Labels,
   rows: readonly Row[],
   reduce: (values: Float64Array, step: number) => number,
@@ -35,7 +36,7 @@ async function reduced(
   const values = emptyValues(count);
   const room = new Float64Array(rows.length);
   for (let step = 0; step < count; step++) {
-    const rest = evaluation.spend(rows.length);
+    const rest = budget.spend(rows.length);
     if (rest !== undefined) await rest;
     const present = presentAt(rows, step, room);
     if (present.length > 0) values[step] = reduce(present, step);
@@ -43,12 +44,9 @@ async function reduced(
   return { labels, values, nameless: rows.some(({ nameless }) => nameless) };
 }
 
-/** What it takes to make the labels of one value, in values. */
-const LABEL_WORK = 50;
-
 /** `count_values("version", build_info)`: how many series have each value. */
 async function countedValues(
-  { evaluation, count }: Planner,
+  { budget, count }: Planner,
   rows: readonly Row[],
   label: string,
   { labels: named, without }: Grouping,
@@ -58,14 +56,16 @@ async function countedValues(
   const limit = Math.min(SERIES_LIMIT, Math.ceil(VALUES_LIMIT / count));
   const counts = new Map<string, Row>();
   for (const row of rows) {
+    await budget.spend(count);
     for (let step = 0; step < count; step++) {
       const value = row.values[step]!;
       if (value === NO_VALUE) continue;
-      const rest = evaluation.spend(LABEL_WORK);
+      const rest = budget.spend(seriesWork(row));
       if (rest !== undefined) await rest;
       const withValue = withLabel(row.labels, label, plainText(value));
       const labels = chosenLabels(withValue, (name) => isOfGroup(name, grouping));
       const key = labelsKey(labels);
+      if (!counts.has(key)) budget.hold(labelBytes(labels) + 8 * count);
       const known = counts.get(key) ?? { labels, values: emptyValues(count), nameless: false };
       counts.set(key, known);
       if (counts.size > limit) {
@@ -92,7 +92,7 @@ function planFolded(planner: Planner, { name, grouping, inner }: AggregationNode
 }
 
 export function planAggregation(planner: Planner, node: AggregationNode): Later<readonly Row[]> {
-  const { evaluation } = planner;
+  const { evaluation, budget } = planner;
   const { name, grouping, parameter } = node;
   const folded = planFolded(planner, node);
   const inner = folded?.rows ?? planner.vector(node.inner);
@@ -106,11 +106,12 @@ export function planAggregation(planner: Planner, node: AggregationNode): Later<
   return async () => {
     const given = await numbers?.();
     if (given !== undefined && isChoice(name)) requireNumbers(name, given);
-    const groups = [...groupsOf(await inner(), (label) => isOfGroup(label, grouping)).values()];
+    const groupLabels = ({ labels }: Row): Labels =>
+      chosenLabels(labels, (label) => isOfGroup(label, grouping));
+    const groups = [...(await groupedRows(budget, await inner(), groupLabels)).values()];
     if (isChoice(name)) {
       const chosen: Row[] = [];
-      for (const { rows } of groups)
-        chosen.push(...(await chosenRows(planner, node, rows, given!)));
+      for (const rows of groups) chosen.push(...(await chosenRows(planner, node, rows, given!)));
       return chosen;
     }
     if (name === 'quantile' && groups.length > 0) {
@@ -121,10 +122,11 @@ export function planAggregation(planner: Planner, node: AggregationNode): Later<
     }
     const reduce: (typeof reductions)[string] = folded?.reduce ?? reductions[name]!;
     const results: Row[] = [];
-    for (const { labels, rows } of groups) {
+    for (const rows of groups) {
+      await budget.spend(seriesWork(rows[0]!));
       const reduceAt = (values: Float64Array, step: number): number =>
         reduce(values, given?.[step] ?? NaN);
-      results.push(await reduced(planner, labels, rows, reduceAt));
+      results.push(await reduced(planner, groupLabels(rows[0]!), rows, reduceAt));
     }
     return results;
   };

@@ -9,9 +9,9 @@ import type { Later } from './evaluation.ts';
 import { planHistogram } from './histograms.ts';
 import { planLabelFunction } from './label-functions.ts';
 import { stepsWithValues } from './matching.ts';
-import { repeated, stepsOf } from './moments.ts';
+import { rowsOfLeaf, stepsOf } from './moments.ts';
 import { planOrdering } from './ordering.ts';
-import { timeOf, type Planner } from './planner.ts';
+import { allScalars, timeOf, type Planner } from './planner.ts';
 import { isRange, planOverRange } from './ranges.ts';
 import { mapped, type Row } from './rows.ts';
 
@@ -36,7 +36,7 @@ function planAbsent(planner: Planner, node: CallNode): Later<readonly Row[]> {
     : planner.vector(asked);
   const labels = absentLabels(asked);
   return async () => {
-    const known = stepsWithValues(await rows(), planner.count);
+    const known = await stepsWithValues(planner, await rows());
     return [
       { labels, values: Float64Array.from(known, (is) => (is ? NO_VALUE : 1)), nameless: false },
     ];
@@ -48,7 +48,8 @@ function planTimestamp(planner: Planner, node: CallNode): Later<readonly Row[]> 
   if (asked.kind !== 'selector') {
     const rows = planner.vector(asked);
     const timeAt = (_: number, step: number): number => timeOf(planner.steps, step) / 1000;
-    return async () => (await rows()).map((row) => mapped(row, timeAt));
+    return async () =>
+      planner.budget.each(await rows(), planner.count, (row) => mapped(row, timeAt));
   }
   return planSelector(planner, asked, 'newest_time');
 }
@@ -60,40 +61,38 @@ export function planSelector(
   apply: 'newest' | 'newest_time' = 'newest',
   fold?: Fold,
 ): Later<readonly Row[]> {
-  const { evaluation, count } = planner;
+  const { evaluation } = planner;
   const steps = stepsOf(planner, moment);
   const leaf = { matchers, apply, rangeMs: evaluation.lookbackMs, numbers: [], fold };
   const answer = evaluation.ask(leaf, steps);
-  return async () =>
-    (await answer()).map(({ labels, values }) => ({
-      labels,
-      values: repeated(values, count),
-      nameless: apply === 'newest_time',
-    }));
+  return async () => rowsOfLeaf(planner, await answer(), apply === 'newest_time');
 }
 
 /** Functions of the value, and perhaps of numbers that all series share. */
 function planElementwise(planner: Planner, node: CallNode): Later<readonly Row[]> {
-  const { evaluation, count, steps } = planner;
+  const { budget, count, steps } = planner;
   const [asked, ...others] = node.arguments;
   const plain = valueFunctionOf(node.name);
   if (asked === undefined) {
     // Dates without an argument are those of the steps.
-    const values = Float64Array.from({ length: count }, (_, step) =>
-      plain!(timeOf(steps, step) / 1000),
-    );
-    return async () => [{ labels: [], values, nameless: false }];
+    const dateAt = (_: unknown, step: number): number => plain!(timeOf(steps, step) / 1000);
+    return async () => {
+      await budget.spend(10 * count);
+      return [
+        { labels: [], values: Float64Array.from({ length: count }, dateAt), nameless: false },
+      ];
+    };
   }
   const rows = planner.vector(asked);
   const numbers = others.map((one) => planner.scalar(one));
   const bound = boundFunctions[node.name]!;
   return async () => {
     const found = await rows();
-    if (plain !== undefined) return evaluation.each(found, count, (row) => mapped(row, plain));
-    const given = await Promise.all(numbers.map((values) => values()));
+    if (plain !== undefined) return budget.each(found, count, (row) => mapped(row, plain));
+    const given = await allScalars(numbers);
     const isPossible = (step: number): boolean =>
       node.name !== 'clamp' || !(given[1]![step]! < given[0]![step]!);
-    return evaluation.each(found, count, (row) =>
+    return budget.each(found, count, (row) =>
       mapped(row, (value, step) =>
         isPossible(step)
           ? bound(

@@ -2,6 +2,7 @@
 
 import { labelsKey, type Labels } from '../labels.ts';
 import { NO_VALUE } from '../leaf.ts';
+import { seriesWork } from '../query-budget.ts';
 import { QuestionError } from '../question-error.ts';
 import type { AggregationNode } from '../syntax/expression.ts';
 import type { Planner } from './planner.ts';
@@ -54,16 +55,17 @@ function placeOf(labels: Labels): number {
 }
 
 /** The share of places from 0 on, or if it is negative the rest of it. */
-const isInShare = (labels: Labels, share: number): boolean =>
-  share >= 0 ? placeOf(labels) < share : placeOf(labels) >= 1 + share;
+const isInShare = (place: number, share: number): boolean =>
+  share >= 0 ? place < share : place >= 1 + share;
 
 function chosenAt(
   name: string,
   rows: readonly Row[],
   step: number,
   wanted: number,
+  places: ReadonlyMap<Row, number>,
 ): readonly Row[] {
-  if (name === 'limit_ratio') return rows.filter(({ labels }) => isInShare(labels, wanted));
+  if (name === 'limit_ratio') return rows.filter((row) => isInShare(places.get(row)!, wanted));
   if (!(wanted >= 1)) return [];
   const size = Math.floor(wanted);
   if (name === 'limitk') return rows.slice(0, size);
@@ -78,14 +80,18 @@ export function requireNumbers(name: string, wanted: Float64Array): void {
 
 /** The rows of one group with only those values that are chosen at their step; the best of the last step first. */
 export async function chosenRows(
-  { count, evaluation }: Planner,
+  { count, evaluation, budget }: Planner,
   { name, at }: AggregationNode,
   rows: readonly Row[],
   wanted: Float64Array,
 ): Promise<readonly Row[]> {
   const results = new Map<Row, Float64Array>();
+  const hashed = name === 'limit_ratio' ? rows : [];
+  const hashWork = (row: Row): number => 8 * seriesWork(row);
+  const places = new Map(await budget.each(hashed, hashWork, (row) => [row, placeOf(row.labels)]));
   for (let step = 0; step < count; step++) {
-    const rest = evaluation.spend(rows.length);
+    // The more series are chosen, the more comparisons each one needs.
+    const rest = budget.spend(rows.length * Math.min(8, 1 + Math.abs(wanted[step]!) / 10));
     if (rest !== undefined) await rest;
     const present = rows.filter(({ values }) => values[step] !== NO_VALUE);
     if (present.length === 0) continue;
@@ -93,7 +99,7 @@ export async function chosenRows(
     if (name === 'limit_ratio' && Math.abs(number) > 1) {
       evaluation.warn(at, `a ratio lies between -1 and 1, and this is ${number}`);
     }
-    for (const row of chosenAt(name, present, step, number)) {
+    for (const row of chosenAt(name, present, step, number, places)) {
       const values = results.get(row) ?? emptyValues(count);
       values[step] = row.values[step]!;
       results.set(row, values);

@@ -1,6 +1,6 @@
 // One question on its way: what it asks of the peers, what it may cost, what it has to say besides the answer.
 
-import { compareLabels, labelsKey } from '../labels.ts';
+import { labelsKey } from '../labels.ts';
 import {
   NO_VALUE,
   stepCount,
@@ -12,23 +12,22 @@ import {
   type Steps,
 } from '../leaf.ts';
 import type { Matcher } from '../matchers.ts';
-import { placeIn, QuestionError } from '../question-error.ts';
+import { labelBytes, seriesWork, type QueryBudget } from '../query-budget.ts';
+import { placeIn, QuestionError, shortened } from '../question-error.ts';
+import type { Row } from './rows.ts';
+import { sortedByLabels } from './sorting.ts';
 
 /** What is known only after the peers have answered. */
 export type Later<T> = () => Promise<T>;
 
 /** How many steps a question has at most, those of subqueries too. */
 export const STEPS_LIMIT = 11_000;
-/** How many values are read and calculated for one question, together. A million takes some 20 ms. */
-const WORK_LIMIT = 50_000_000;
-/** After so many values others may have their turn. */
-const TURN_VALUES = 10_000;
-
-/** What it takes to look at the labels of a series, in values. */
-const SERIES_WORK = 50;
-
-/** Undefined until a pause is due; then a promise that resolves after it. */
-export type Rest = () => Promise<void> | undefined;
+/** How many series an operator or function may return. */
+const ROWS_LIMIT = 30_000;
+/** How many warnings a result has at most, and how many infos. */
+const NOTES_LIMIT = 20;
+/** The memory of a row without its labels and values. */
+const ROW_BYTES = 200;
 
 export interface EvaluationOptions {
   readonly text: string;
@@ -38,7 +37,7 @@ export interface EvaluationOptions {
   readonly readable: readonly (readonly Matcher[])[];
   /** How long a sample counts as the newest one. */
   readonly lookbackMs: number;
-  readonly rest: Rest;
+  readonly budget: QueryBudget;
 }
 
 export interface Notes {
@@ -68,19 +67,29 @@ function joinedAnswers(answers: readonly LeafSeries[]): LeafSeries {
   return { labels: first!.labels, times, values: times.map((time) => samples.get(time)!) };
 }
 
+export function requireRows(count: number): void {
+  if (count <= ROWS_LIMIT) return;
+  throw new QuestionError(
+    `an operator or function returns too many series, the limit is ${ROWS_LIMIT}: aggregate earlier`,
+  );
+}
+
 export class Evaluation {
   readonly steps: Steps;
   readonly lookbackMs: number;
+  readonly budget: QueryBudget;
   readonly #options: EvaluationOptions;
   readonly #questions = new Map<string, LeafQuestion>();
   readonly #answers = new Map<string, readonly LeafSeries[]>();
-  readonly #warnings = new Set<string>();
-  readonly #infos = new Set<string>();
-  #work = 0;
-  #turnEnds = TURN_VALUES;
+  /** The labels and values in `#answers`. Rows that share them need no memory of their own. */
+  readonly #stored = new Set<object>();
+  /** By position and sentence. */
+  readonly #warnings = new Map<string, string>();
+  readonly #infos = new Map<string, string>();
 
   constructor(options: EvaluationOptions) {
     this.#options = options;
+    this.budget = options.budget;
     this.steps = options.steps;
     this.lookbackMs = options.lookbackMs;
   }
@@ -93,6 +102,7 @@ export class Evaluation {
       const key = JSON.stringify(question, (_, value: unknown) =>
         typeof value === 'number' ? String(value) : value,
       );
+      this.budget.hold(2 * key.length);
       this.#questions.set(key, question);
       return key;
     });
@@ -100,53 +110,51 @@ export class Evaluation {
       const answers = keys.flatMap((key) => this.#answers.get(key)!);
       // Each peer's result for a group counts, although all have the same labels.
       const series = leaf.fold === undefined ? await this.#joined(answers) : answers;
-      return series.toSorted((a, b) => compareLabels(a.labels, b.labels));
+      return sortedByLabels(this.budget, series);
     };
   }
 
   /** Each series once. */
   async #joined(answers: readonly LeafSeries[]): Promise<readonly LeafSeries[]> {
     const known = new Map<string, LeafSeries[]>();
-    await this.each(answers, SERIES_WORK, (series) => {
+    await this.budget.each(answers, seriesWork, (series) => {
       const key = labelsKey(series.labels);
       const same = known.get(key);
       if (same === undefined) known.set(key, [series]);
       else same.push(series);
     });
-    return this.each([...known.values()], SERIES_WORK, joinedAnswers);
+    const joinWork = (same: readonly LeafSeries[]): number =>
+      same.length === 1 ? 1 : 10 * same.reduce((sum, { values }) => sum + values.length, 0);
+    return this.budget.each(known.values(), joinWork, joinedAnswers);
   }
 
-  async answer(source: Pick<LeafSource, 'answer'>): Promise<Missing> {
+  async answer(source: Pick<LeafSource, 'answer'>, user: string | undefined): Promise<Missing> {
     if (this.#questions.size === 0) return [];
-    const { series, missing } = await source.answer([...this.#questions.values()]);
+    const { series, missing } = await source.answer([...this.#questions.values()], user);
     for (const [index, key] of [...this.#questions.keys()].entries()) {
       this.#answers.set(key, series[index]!);
     }
+    await this.budget.each(series.flat(), seriesWork, ({ labels, values, times }) => {
+      this.budget.hold(labelBytes(labels) + values.byteLength + (times?.byteLength ?? 0));
+      this.#stored.add(labels).add(values);
+    });
     return missing;
   }
 
-  /** Counts values that are about to be worked on. Gives a promise when others have to have their turn first. */
-  spend(values: number): Promise<void> | undefined {
-    this.#work += values;
-    if (this.#work > WORK_LIMIT) {
-      throw new QuestionError(
-        'the question takes too much work: ask for fewer series, a shorter time or larger steps',
-      );
-    }
-    if (this.#work < this.#turnEnds) return undefined;
-    this.#turnEnds = this.#work + TURN_VALUES;
-    return this.#options.rest();
-  }
-
-  /** Does the work for one after the other, each with so many values. */
-  async each<T, R>(all: readonly T[], values: number, work: (one: T) => R): Promise<R[]> {
-    const results: R[] = [];
-    for (const one of all) {
-      const rest = this.spend(values);
-      if (rest !== undefined) await rest;
-      results.push(work(one));
-    }
-    return results;
+  /** Evaluates one expression. Afterwards only its result counts as memory, and no longer its operands. */
+  async retaining(evaluate: Later<readonly Row[]>): Promise<readonly Row[]> {
+    const { budget } = this;
+    let bytes = budget.heldBytes;
+    const rows = await evaluate();
+    requireRows(rows.length);
+    await budget.each(rows, 10, ({ labels, values }) => {
+      budget.charge(labels.length / 2);
+      bytes += ROW_BYTES;
+      if (!this.#stored.has(labels)) bytes += labelBytes(labels);
+      if (!this.#stored.has(values)) bytes += values.byteLength;
+    });
+    budget.holdOnly(bytes);
+    return rows;
   }
 
   requireSteps(steps: Steps): number {
@@ -160,14 +168,20 @@ export class Evaluation {
   }
 
   warn(at: number, sentence: string): void {
-    this.#warnings.add(`${placeIn(this.#options.text, at)}: ${sentence}`);
+    this.#note(this.#warnings, at, sentence);
   }
 
   inform(at: number, sentence: string): void {
-    this.#infos.add(`${placeIn(this.#options.text, at)}: ${sentence}`);
+    this.#note(this.#infos, at, sentence);
+  }
+
+  #note(notes: Map<string, string>, at: number, sentence: string): void {
+    const key = `${at} ${sentence}`;
+    if (notes.size >= NOTES_LIMIT || notes.has(key)) return;
+    notes.set(key, shortened(`${placeIn(this.#options.text, at)}: ${sentence}`));
   }
 
   get notes(): Notes {
-    return { warnings: [...this.#warnings], infos: [...this.#infos] };
+    return { warnings: [...this.#warnings.values()], infos: [...this.#infos.values()] };
   }
 }

@@ -4,7 +4,8 @@ import { labelsKey, labelValue, withLabel, type Labels } from '../labels.ts';
 import { NO_VALUE } from '../leaf.ts';
 import { numberOf, numberText } from '../numbers.ts';
 import type { CallNode } from '../syntax/expression.ts';
-import type { Later } from './evaluation.ts';
+import { labelBytes, seriesWork } from '../query-budget.ts';
+import { requireRows, type Later } from './evaluation.ts';
 import type { Planner } from './planner.ts';
 import { emptyValues, type Row } from './rows.ts';
 
@@ -25,9 +26,15 @@ interface Histogram {
 /** Counts that differ by less than this share are the same, and only rounded otherwise. */
 const ROUNDING = 1e-12;
 
-function histogramsOf(planner: Planner, rows: readonly Row[], at: number): readonly Histogram[] {
+async function histogramsOf(
+  planner: Planner,
+  rows: readonly Row[],
+  at: number,
+): Promise<readonly Histogram[]> {
   const found = new Map<string, Histogram>();
   for (const row of rows) {
+    const rest = planner.budget.spend(2 * seriesWork(row));
+    if (rest !== undefined) await rest;
     const bound = numberOf(labelValue(row.labels, BUCKET));
     if (Number.isNaN(bound)) {
       planner.evaluation.warn(
@@ -120,18 +127,19 @@ function checkShare({ evaluation }: Planner, at: number, shares: Float64Array): 
 }
 
 /** One value for each histogram and step. */
-function worked(
+async function worked(
   planner: Planner,
   rows: readonly Row[],
   at: number,
   work: (buckets: readonly Bucket[], step: number) => number,
 ): Promise<readonly Row[]> {
-  const { count, evaluation } = planner;
-  const histograms = histogramsOf(planner, rows, at);
-  const each = (count * rows.length) / Math.max(1, histograms.length);
-  return evaluation.each(histograms, each, (histogram) => {
+  const { count, evaluation, budget } = planner;
+  const results: Row[] = [];
+  for (const histogram of await histogramsOf(planner, rows, at)) {
     const values = emptyValues(count);
     for (let step = 0; step < count; step++) {
+      const rest = budget.spend(2 * histogram.buckets.length);
+      if (rest !== undefined) await rest;
       const { buckets, mended } = bucketsAt(histogram, step);
       if (buckets.length === 0) continue;
       if (mended) {
@@ -142,8 +150,9 @@ function worked(
       }
       values[step] = work(buckets, step);
     }
-    return { labels: histogram.labels, values, nameless: true };
-  });
+    results.push({ labels: histogram.labels, values, nameless: true });
+  }
+  return results;
 }
 
 export function planHistogram(planner: Planner, node: CallNode): Later<readonly Row[]> {
@@ -173,9 +182,12 @@ export function planHistogram(planner: Planner, node: CallNode): Later<readonly 
       );
       if (label === undefined) return results;
       const text = shareText(shares[0]!);
-      for (const row of results) {
-        all.push({ ...row, labels: withLabel(row.labels, label, text) });
-      }
+      requireRows(all.length + results.length);
+      await planner.budget.each(results, seriesWork, (row) => {
+        const labels = withLabel(row.labels, label, text);
+        planner.budget.hold(labelBytes(labels) + row.values.byteLength);
+        all.push({ ...row, labels });
+      });
     }
     return all;
   };

@@ -10,43 +10,50 @@ import {
   type Labels,
 } from '../labels.ts';
 import { NO_VALUE } from '../leaf.ts';
+import { labelBytes, labelWork, seriesWork } from '../query-budget.ts';
 import { QuestionError } from '../question-error.ts';
 import { isComparison } from '../syntax/construction.ts';
 import type { Matching, OperationNode } from '../syntax/expression.ts';
 import { workOf } from './arithmetic.ts';
 import type { Planner } from './planner.ts';
-import { emptyValues, joined, type Row } from './rows.ts';
+import { emptyValues, groupedRows, joined, type Row } from './rows.ts';
 
 /** The labels by which series of both sides belong together. */
-export const sharedLabels = (labels: Labels, { on, labels: named }: Matching): Labels =>
+const sharedLabels = (labels: Labels, { on, labels: named }: Matching): Labels =>
   chosenLabels(labels, (name) => named.includes(name) === on && (on || !isNameLabel(name)));
 
-export function groupedRows(rows: readonly Row[], matching: Matching): ReadonlyMap<string, Row[]> {
-  const groups = new Map<string, Row[]>();
-  for (const row of rows) {
-    const key = labelsKey(sharedLabels(row.labels, matching));
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [row]);
-    else group.push(row);
-  }
-  return groups;
-}
+const matchingGroups = (
+  { budget }: Planner,
+  rows: readonly Row[],
+  matching: Matching,
+): Promise<ReadonlyMap<string, readonly Row[]>> =>
+  groupedRows(budget, rows, ({ labels }) => sharedLabels(labels, matching));
 
 const isThere = ({ values }: Row, step: number): boolean => values[step] !== NO_VALUE;
 
 /** At which steps there is any series. */
-export function stepsWithValues(rows: readonly Row[], count: number): Uint8Array {
+export async function stepsWithValues(
+  { budget, count }: Planner,
+  rows: readonly Row[],
+): Promise<Uint8Array> {
   const found = new Uint8Array(count);
-  for (const { values } of rows) {
+  await budget.each(rows, count / 4, ({ values }) => {
     for (let step = 0; step < count; step++) if (values[step] !== NO_VALUE) found[step] = 1;
-  }
+  });
   return found;
 }
 
 /** Refuses two series of the one side that answer for the same group at once. */
-function requireSingle(rows: readonly Row[], wanted: Uint8Array, { on, labels }: Matching): void {
+async function requireSingle(
+  { budget }: Planner,
+  rows: readonly Row[],
+  wanted: Uint8Array,
+  { on, labels }: Matching,
+): Promise<void> {
   for (const step of wanted.keys()) {
     if (wanted[step] === 0) continue;
+    const rest = budget.spend(rows.length);
+    if (rest !== undefined) await rest;
     const found = rows.filter((row) => isThere(row, step));
     if (found.length < 2) continue;
     const names = found.slice(0, 2).map((row) => labelsText(row.labels));
@@ -94,15 +101,17 @@ const filler = (labels: Labels, matching: Matching, value: number, count: number
 });
 
 /** The results of one group: every series of the many with the one that is there at that step. */
-function groupResults(
+async function groupResults(
+  planner: Planner,
   node: OperationNode,
   { fillMany, fillOne, work }: Sides,
   many: readonly Row[],
   one: readonly Row[],
-  count: number,
-): Row[] {
+): Promise<Row[]> {
+  const { budget, count } = planner;
   const { matching, returnsBool } = node;
   const results: Row[] = [];
+  const pairWork = 10 + count;
   const pair = (a: Row, b: Row, isWanted: (step: number) => boolean): void => {
     const values = emptyValues(count);
     let isEmpty = true;
@@ -113,66 +122,80 @@ function groupResults(
     }
     if (isEmpty) return;
     const labels = resultLabels(a.labels, b.labels, node);
+    budget.charge(
+      labelWork(labels) + (matching.include.length * (a.labels.length + b.labels.length)) / 2,
+    );
+    budget.hold(labelBytes(labels) + values.byteLength);
     results.push({ labels, values, nameless: returnsBool || a.nameless });
   };
-  for (const a of many) for (const b of one) pair(a, b, () => true);
-  if (fillOne !== undefined) {
-    const known = stepsWithValues(one, count);
-    for (const a of many) {
-      pair(a, filler(a.labels, matching, fillOne, count), (step) => known[step] === 0);
+  for (const a of many) {
+    for (const b of one) {
+      const rest = budget.spend(pairWork);
+      if (rest !== undefined) await rest;
+      pair(a, b, () => true);
     }
   }
+  const fillWork = (row: Row): number => pairWork + seriesWork(row);
+  if (fillOne !== undefined) {
+    const known = await stepsWithValues(planner, one);
+    await budget.each(many, fillWork, (a) =>
+      pair(a, filler(a.labels, matching, fillOne, count), (step) => known[step] === 0),
+    );
+  }
   if (fillMany !== undefined) {
-    const known = stepsWithValues(many, count);
-    for (const b of one) {
-      pair(filler(b.labels, matching, fillMany, count), b, (step) => known[step] === 0);
-    }
+    const known = await stepsWithValues(planner, many);
+    await budget.each(one, fillWork, (b) =>
+      pair(filler(b.labels, matching, fillMany, count), b, (step) => known[step] === 0),
+    );
   }
   return results;
 }
 
 export async function matchedOperation(
-  { evaluation, count }: Planner,
+  planner: Planner,
   node: OperationNode,
   left: readonly Row[],
   right: readonly Row[],
 ): Promise<readonly Row[]> {
   const { matching } = node;
   const sides = sidesOf(node, left, right);
-  const [many, one] = [groupedRows(sides.many, matching), groupedRows(sides.one, matching)];
-  const anyMany = stepsWithValues(sides.many, count);
+  const many = await matchingGroups(planner, sides.many, matching);
+  const one = await matchingGroups(planner, sides.one, matching);
+  const anyMany = await stepsWithValues(planner, sides.many);
   const results: Row[] = [];
   for (const key of new Set([...many.keys(), ...one.keys()])) {
     const [manyHere, oneHere] = [many.get(key) ?? [], one.get(key) ?? []];
-    const rest = evaluation.spend((manyHere.length * oneHere.length + 1) * count);
-    if (rest !== undefined) await rest;
-    if (oneHere.length > 1) requireSingle(oneHere, anyMany, matching);
+    await planner.budget.spend(50);
+    if (oneHere.length > 1) await requireSingle(planner, oneHere, anyMany, matching);
     if (matching.many === undefined && manyHere.length > 1 && oneHere.length > 0) {
-      requireSingle(manyHere, stepsWithValues(oneHere, count), matching);
+      await requireSingle(planner, manyHere, await stepsWithValues(planner, oneHere), matching);
     }
-    results.push(...groupResults(node, sides, manyHere, oneHere, count));
+    for (const row of await groupResults(planner, node, sides, manyHere, oneHere))
+      results.push(row);
   }
-  return joined(results);
+  return joined(planner.budget, results);
 }
 
 /** `and`, `or` and `unless`: which series stay, by whether the other side has one of their group. */
 export async function setOperation(
-  { evaluation, count }: Planner,
+  planner: Planner,
   { operator, matching }: OperationNode,
   left: readonly Row[],
   right: readonly Row[],
 ): Promise<readonly Row[]> {
+  const { budget, count } = planner;
   const masked = async (
     rows: readonly Row[],
     others: readonly Row[],
     wanted: 0 | 1,
   ): Promise<readonly Row[]> => {
-    const groups = [...groupedRows(others, matching)];
-    const known = new Map(
-      await evaluation.each(groups, count, ([key, group]) => [key, stepsWithValues(group, count)]),
-    );
+    const known = new Map<string, Uint8Array>();
+    for (const [key, group] of await matchingGroups(planner, others, matching)) {
+      known.set(key, await stepsWithValues(planner, group));
+    }
     const none = new Uint8Array(count);
-    return evaluation.each(rows, count, (row) => {
+    const work = (row: Row): number => count + seriesWork(row);
+    return budget.each(rows, work, (row) => {
       const there = known.get(labelsKey(sharedLabels(row.labels, matching))) ?? none;
       const values = row.values.slice();
       for (let step = 0; step < count; step++) if (there[step] !== wanted) values[step] = NO_VALUE;
@@ -181,5 +204,5 @@ export async function setOperation(
   };
   if (operator === 'and') return masked(left, right, 1);
   if (operator === 'unless') return masked(left, right, 0);
-  return joined([...left, ...(await masked(right, left, 0))]);
+  return joined(budget, [...left, ...(await masked(right, left, 0))]);
 }

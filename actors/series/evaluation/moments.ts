@@ -1,8 +1,9 @@
 // Which moments a selector means: those of the steps, moved by `offset`, or the one that `@` names.
 
-import type { Steps } from '../leaf.ts';
+import type { LeafSeries, Steps } from '../leaf.ts';
 import type { Moment } from '../syntax/expression.ts';
 import type { Planner } from './planner.ts';
+import type { Row } from './rows.ts';
 
 /** One step if `@` fixes it, else as many as the planner has. */
 export function stepsOf({ steps, evaluation }: Planner, { offsetMs, fixed }: Moment): Steps {
@@ -18,6 +19,17 @@ export function stepsOf({ steps, evaluation }: Planner, { offsetMs, fixed }: Mom
   return { startMs: at - offsetMs, endMs: at - offsetMs, stepMs: 0 };
 }
 
-/** The value of the one moment at all steps. */
-export const repeated = (values: Float64Array, count: number): Float64Array =>
-  values.length === count ? values : new Float64Array(count).fill(values[0]!);
+/** The series of a leaf as rows. The value of a fixed moment is repeated at all steps. */
+export function rowsOfLeaf(
+  { budget, count }: Planner,
+  series: readonly LeafSeries[],
+  nameless: boolean,
+): Promise<readonly Row[]> {
+  const isFixed = series.some(({ values }) => values.length !== count);
+  if (isFixed) budget.hold(8 * count * series.length);
+  return budget.each(series, isFixed ? count : 1, ({ labels, values }) => ({
+    labels,
+    values: isFixed ? new Float64Array(count).fill(values[0]!) : values,
+    nameless,
+  }));
+}

@@ -7,6 +7,7 @@ import { byValueAt } from './choices.ts';
 import type { Later } from './evaluation.ts';
 import type { Planner } from './planner.ts';
 import type { Row } from './rows.ts';
+import { meanLabelWork, sorted } from './sorting.ts';
 
 /** Numbers within texts count as numbers: `node-9` comes before `node-10`. */
 const natural = new Intl.Collator('en', { numeric: true });
@@ -22,7 +23,7 @@ function byLabels(labels: readonly string[], way: 1 | -1): (a: Row, b: Row) => n
 }
 
 export function planOrdering(planner: Planner, node: CallNode): Later<readonly Row[]> {
-  const { evaluation, count } = planner;
+  const { evaluation, budget, count } = planner;
   const rows = planner.vector(node.arguments[0]!);
   const way = node.name.endsWith('_desc') ? -1 : 1;
   const labels = node.arguments.flatMap((one) => (one.kind === 'string' ? [one.value] : []));
@@ -32,6 +33,7 @@ export function planOrdering(planner: Planner, node: CallNode): Later<readonly R
       evaluation.warn(node.at, `${node.name} does nothing over several steps: they have no order`);
       return rows();
     }
-    return (await rows()).filter(({ values }) => values[0] !== NO_VALUE).toSorted(order);
+    const present = (await rows()).filter(({ values }) => values[0] !== NO_VALUE);
+    return sorted(budget, present, 2 + (labels.length * meanLabelWork(present)) / 4, order);
   };
 }

@@ -13,11 +13,17 @@ import { timeOf, type Planner } from './planner.ts';
 import { mapped, type Row } from './rows.ts';
 
 /** The only value at each step, NaN where there is none or more than one. */
-function onlyValues(rows: readonly Row[], count: number): Float64Array {
-  return Float64Array.from({ length: count }, (_, step) => {
-    const found = rows.filter(({ values }) => values[step] !== NO_VALUE);
-    return found.length === 1 ? found[0]!.values[step]! : NaN;
+async function onlyValues({ budget, count }: Planner, rows: readonly Row[]): Promise<Float64Array> {
+  const only = new Float64Array(count).fill(NaN);
+  const isTaken = new Uint8Array(count);
+  await budget.each(rows, count, ({ values }) => {
+    for (let step = 0; step < count; step++) {
+      if (values[step] === NO_VALUE) continue;
+      only[step] = isTaken[step] === 0 ? values[step]! : NaN;
+      isTaken[step] = 1;
+    }
   });
+  return only;
 }
 
 function planNumberCall(
@@ -27,7 +33,7 @@ function planNumberCall(
   const { steps, count, evaluation } = planner;
   if (name === 'scalar') {
     const rows = planner.vector(given[0]!);
-    return async () => onlyValues(await rows(), count);
+    return async () => onlyValues(planner, await rows());
   }
   if (name === 'max_of' || name === 'min_of') {
     const [a, b] = given.map((one) => planner.scalar(one));
@@ -45,11 +51,11 @@ function planNumberCall(
     range: (asked.endMs - asked.startMs) / 1000,
     step: asked.stepMs / 1000,
   };
-  const values = Float64Array.from(
-    { length: count },
-    (_, step) => constants[name] ?? timeOf(steps, step) / 1000,
-  );
-  return async () => values;
+  return async () =>
+    Float64Array.from(
+      { length: count },
+      (_, step) => constants[name] ?? timeOf(steps, step) / 1000,
+    );
 }
 
 /** An operator between the series of one side and the number of the other. */
@@ -62,7 +68,7 @@ function planMixed(planner: Planner, node: OperationNode): Later<readonly Row[]>
   const keepsName = isComparison(operator) && !returnsBool;
   return async () => {
     const [found, given] = [await rows(), await numbers()];
-    return planner.evaluation.each(found, planner.count, (row) => {
+    return planner.budget.each(found, planner.count, (row) => {
       const result = mapped(row, (value, step) =>
         isLeft ? work(value, given[step]!) : work(given[step]!, value),
       );
@@ -78,31 +84,48 @@ function planOperation(planner: Planner, node: OperationNode): Later<readonly Ro
   return async () => work(planner, node, await left(), await right());
 }
 
+function planScalar(planner: Planner, node: Expression): Later<Float64Array> {
+  if (node.kind === 'number') return async () => new Float64Array(planner.count).fill(node.value);
+  if (node.kind === 'call') return planNumberCall(planner, node);
+  if (node.kind !== 'negation') return planNumbers(planner, node);
+  const values = planner.scalar(node.inner);
+  return async () => (await values()).map((value) => -value);
+}
+
+function planVector(planner: Planner, node: Expression): Later<readonly Row[]> {
+  if (node.kind === 'selector') return planSelector(planner, node);
+  if (node.kind === 'call') return planCall(planner, node);
+  if (node.kind === 'aggregation') return planAggregation(planner, node);
+  if (node.kind === 'operation') return planOperation(planner, node);
+  if (node.kind !== 'negation') throw new Error(`${node.kind} is no instant vector`);
+  const rows = planner.vector(node.inner);
+  return async () =>
+    planner.budget.each(await rows(), planner.count, (row) => mapped(row, (value) => -value));
+}
+
+/** Expressions must be evaluated one after the other: the memory of each is released when its parent is done. */
 export function plannerOf(evaluation: Evaluation, steps: Steps): Planner {
+  const { budget } = evaluation;
   const count = stepCount(steps);
   const planner: Planner = {
     evaluation,
+    budget,
     steps,
     count,
     at: (others) => plannerOf(evaluation, others),
     scalar: (node) => {
-      if (node.kind === 'number') return async () => new Float64Array(count).fill(node.value);
-      if (node.kind === 'call') return planNumberCall(planner, node);
-      if (node.kind === 'negation') {
-        const values = planner.scalar(node.inner);
-        return async () => (await values()).map((value) => -value);
-      }
-      return planNumbers(planner, node);
+      const evaluate = planScalar(planner, node);
+      return async () => {
+        const before = budget.heldBytes;
+        const values = await evaluate();
+        budget.holdOnly(before + values.byteLength);
+        await budget.spend(2 * count);
+        return values;
+      };
     },
     vector: (node) => {
-      if (node.kind === 'selector') return planSelector(planner, node);
-      if (node.kind === 'call') return planCall(planner, node);
-      if (node.kind === 'aggregation') return planAggregation(planner, node);
-      if (node.kind === 'operation') return planOperation(planner, node);
-      if (node.kind !== 'negation') throw new Error(`${node.kind} is no instant vector`);
-      const rows = planner.vector(node.inner);
-      return async () =>
-        evaluation.each(await rows(), count, (row) => mapped(row, (value) => -value));
+      const evaluate = planVector(planner, node);
+      return () => evaluation.retaining(evaluate);
     },
   };
   return planner;

@@ -4,9 +4,11 @@ import type { Expression } from '../syntax/expression.ts';
 import type { Steps } from '../leaf.ts';
 import type { Evaluation, Later } from './evaluation.ts';
 import type { Row } from './rows.ts';
+import type { QueryBudget } from '../query-budget.ts';
 
 export interface Planner {
   readonly evaluation: Evaluation;
+  readonly budget: QueryBudget;
   readonly steps: Steps;
   /** How many steps there are. */
   readonly count: number;
@@ -18,3 +20,10 @@ export interface Planner {
 
 /** When a step is, in milliseconds. */
 export const timeOf = ({ startMs, stepMs }: Steps, step: number): number => startMs + step * stepMs;
+
+/** Evaluates scalars one after the other. */
+export async function allScalars(scalars: readonly Later<Float64Array>[]): Promise<Float64Array[]> {
+  const results: Float64Array[] = [];
+  for (const scalar of scalars) results.push(await scalar());
+  return results;
+}

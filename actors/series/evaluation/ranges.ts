@@ -9,13 +9,13 @@ import {
   type Samples,
   type Steps,
 } from '../leaf.ts';
-import { stepsInTurn, valuesAtSteps } from '../leaf-answer.ts';
+import { stepsInTurn, valuesAtSteps, visitsPerStep } from '../leaf-answer.ts';
 import { QuestionError } from '../question-error.ts';
 import { rangeFunctions } from '../range-functions.ts';
 import type { CallNode, Expression, SelectorNode, SubqueryNode } from '../syntax/expression.ts';
 import type { Later } from './evaluation.ts';
-import { repeated, stepsOf } from './moments.ts';
-import { timeOf, type Planner } from './planner.ts';
+import { rowsOfLeaf, stepsOf } from './moments.ts';
+import { allScalars, timeOf, type Planner } from './planner.ts';
 import { joined, type RangeRow, type Row } from './rows.ts';
 
 type RangeNode = SelectorNode | SubqueryNode;
@@ -46,15 +46,25 @@ export function planSamples(planner: Planner, node: RangeNode): Later<readonly R
   }
   const asked = innerSteps(steps, node);
   if (asked.startMs > asked.endMs) return async () => [];
-  planner.evaluation.requireSteps(asked);
+  const count = planner.evaluation.requireSteps(asked);
   const inner = planner.at(asked).vector(node.inner);
+  const { budget } = planner;
   return async () =>
-    joined(await inner()).map(({ labels, values, nameless }) => {
-      const kept = [...values.keys()].filter((step) => values[step] !== NO_VALUE);
-      const times = Float64Array.from(kept, (step) => timeOf(asked, step));
+    budget.each(await joined(budget, await inner()), count, ({ labels, values, nameless }) => {
+      budget.hold(2 * values.byteLength);
+      const samples = { times: new Float64Array(count), values: new Float64Array(count) };
+      let size = 0;
+      for (let step = 0; step < count; step++) {
+        if (values[step] === NO_VALUE) continue;
+        samples.times[size] = timeOf(asked, step);
+        samples.values[size++] = values[step]!;
+      }
       return {
         labels,
-        samples: { times, values: Float64Array.from(kept, (step) => values[step]!) },
+        samples: {
+          times: samples.times.subarray(0, size),
+          values: samples.values.subarray(0, size),
+        },
         nameless,
       };
     });
@@ -105,13 +115,14 @@ function visitsOf({ times }: Samples, rangeMs: number, count: number): number {
 }
 
 function planHere(planner: Planner, node: CallNode, range: RangeNode): Later<readonly Row[]> {
-  const { count, evaluation } = planner;
+  const { count, budget } = planner;
   const steps = stepsOf(planner, range.moment);
   const numbers = node.arguments.filter((one) => one !== range).map((one) => planner.scalar(one));
   const rows = planSamples(planner, range);
   const work = rangeFunctions[node.name as RangeFunction];
   return async () => {
-    const given = await Promise.all(numbers.map((values) => values()));
+    const given = await allScalars(numbers);
+    await budget.spend(5 * count);
     const numbersAt = Array.from({ length: count }, (_, step) => {
       const list = given.map((values) => values[step]!);
       checkNumbers(planner, node, list);
@@ -119,15 +130,18 @@ function planHere(planner: Planner, node: CallNode, range: RangeNode): Later<rea
     });
     const found = await rows();
     checkNames(planner, node, found);
+    budget.hold(8 * count * found.length);
     const results: Row[] = [];
     for (const { labels, samples, nameless } of found) {
       const values = new Float64Array(count);
       const visits = visitsOf(samples, range.rangeMs, count);
       // Each step looks at all samples in its range, and these may be most of them.
-      const inTurn = stepsInTurn(node.name, steps, range.rangeMs, samples.times.length);
+      const inTurn = stepsInTurn(
+        visitsPerStep(node.name, steps, range.rangeMs, samples.times.length),
+      );
       for (let first = 0; first < count; first += inTurn) {
         const size = Math.min(inTurn, count - first);
-        const rest = evaluation.spend((visits * size) / count);
+        const rest = budget.spend((visits * size) / count);
         if (rest !== undefined) await rest;
         const endOf = (step: number): number =>
           steps.stepMs === 0 ? steps.startMs : timeOf(steps, first + step);
@@ -159,11 +173,7 @@ function planThere(
   return async (): Promise<readonly Row[]> => {
     const found = await answer();
     checkNames(planner, node, found);
-    return found.map(({ labels, values }) => ({
-      labels,
-      values: repeated(values, planner.count),
-      nameless: !isOwnValue(node.name),
-    }));
+    return rowsOfLeaf(planner, found, !isOwnValue(node.name));
   };
 }
 

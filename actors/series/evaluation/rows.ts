@@ -3,6 +3,7 @@
 import { chosenLabels, isNameLabel, labelsKey, labelsText, type Labels } from '../labels.ts';
 import { NO_VALUE, type Samples } from '../leaf.ts';
 import { QuestionError } from '../question-error.ts';
+import { seriesWork, type QueryBudget } from '../query-budget.ts';
 
 export interface Row {
   readonly labels: Labels;
@@ -51,30 +52,49 @@ function join(into: Float64Array, row: Row): void {
   }
 }
 
+/** The rows by the key of the labels that `labelsOf` gives them, in their order. */
+export async function groupedRows(
+  budget: QueryBudget,
+  rows: readonly Row[],
+  labelsOf: (row: Row) => Labels,
+): Promise<ReadonlyMap<string, readonly Row[]>> {
+  const groups = new Map<string, Row[]>();
+  await budget.each(rows, seriesWork, (row) => {
+    const key = labelsKey(labelsOf(row));
+    const group = groups.get(key);
+    if (group === undefined) groups.set(key, [row]);
+    else group.push(row);
+  });
+  return groups;
+}
+
 /** The same rows, those with equal labels as one. Throws a `QuestionError` if they contradict each other. */
-export function joined(rows: readonly Row[]): readonly Row[] {
+export async function joined(budget: QueryBudget, rows: readonly Row[]): Promise<readonly Row[]> {
   const known = new Map<string, Row>();
-  for (const row of rows) {
+  await budget.each(rows, seriesWork, (row) => {
     const key = labelsKey(row.labels) + (row.nameless ? '\u0002' : '');
     const before = known.get(key);
     if (before === undefined) {
       known.set(key, row);
-      continue;
+      return;
     }
+    budget.charge(row.values.length);
     const values = before.values.slice();
     join(values, row);
     known.set(key, { ...before, values });
-  }
+  });
   return known.size === rows.length ? rows : [...known.values()];
 }
 
 /** As they are shown: without names that no longer fit, and without series that have no value. */
-export function shownRows(rows: readonly Row[]): readonly Row[] {
-  return joined(
-    rows
-      .filter(({ values }) => values.some((value) => value !== NO_VALUE))
-      .map((row) =>
-        row.nameless ? { ...row, labels: withoutName(row.labels), nameless: false } : row,
-      ),
-  );
+export async function shownRows(
+  budget: QueryBudget,
+  rows: readonly Row[],
+): Promise<readonly Row[]> {
+  const work = (row: Row): number => seriesWork(row) + row.values.length;
+  const shown = await budget.each(rows, work, (row) => {
+    if (row.values.every((value) => value === NO_VALUE)) return [];
+    return row.nameless ? [{ ...row, labels: withoutName(row.labels), nameless: false }] : [row];
+  });
+  return joined(budget, shown.flat());
 }

@@ -9,6 +9,7 @@ import {
   type ValueType,
 } from './expression.ts';
 import { functionNames, parameterOf, signatureOf } from './signatures.ts';
+import { patternSize } from '../pattern-size.ts';
 
 const comparisons = ['==', '!=', '<', '<=', '>', '>='];
 const setOperators = ['and', 'or', 'unless'];
@@ -73,6 +74,8 @@ export function call(
   for (const [index, node] of given.entries()) {
     requireType(cursor, node, takes[Math.min(index, takes.length - 1)]!, name);
   }
+  const pattern = name === 'label_replace' ? given.at(-1) : undefined;
+  if (pattern?.kind === 'string') cursor.countPattern(patternSize(pattern.value).size, pattern.at);
   return { kind: 'call', type: gives, at, name, arguments: given };
 }
 

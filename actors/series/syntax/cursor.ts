@@ -3,9 +3,12 @@
 import type { Steps } from '../leaf.ts';
 import { errorAt } from '../question-error.ts';
 import { tokensOf, type Token } from './tokens.ts';
+import { PATTERN_SIZE_LIMIT, PATTERNS_TOO_LARGE } from '../pattern-size.ts';
 
 /** How many operators, calls and parentheses a question may have. It also bounds how deep they nest. */
 const PARTS_LIMIT = 500;
+/** For the arguments of a call, the matchers of a selector, and the labels after `by`, `on` and the like. */
+const LIST_LIMIT = 100;
 
 export class Cursor {
   /** The steps of the question, which `step()` and `range()` mean. */
@@ -14,6 +17,7 @@ export class Cursor {
   readonly #tokens: readonly Token[];
   #place = 0;
   #parts = 0;
+  #patternSize = 0;
 
   constructor(text: string, steps: Steps) {
     this.steps = steps;
@@ -76,6 +80,17 @@ export class Cursor {
         `more than ${PARTS_LIMIT} operators, calls and parentheses: ask in several questions`,
       );
     }
+  }
+
+  /** Called before another item is added to `list`. */
+  requireRoom(list: readonly unknown[], items: string): void {
+    if (list.length >= LIST_LIMIT) this.refuse(`too many ${items}, the limit is ${LIST_LIMIT}`);
+  }
+
+  /** Counts a regular expression before it is compiled. */
+  countPattern(size: number, at: number): void {
+    this.#patternSize += size;
+    if (this.#patternSize > PATTERN_SIZE_LIMIT) this.refuse(PATTERNS_TOO_LARGE, at);
   }
 
   refuse(problem: string, at = this.next.at): never {

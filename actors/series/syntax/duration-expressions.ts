@@ -74,6 +74,7 @@ function readSigned(cursor: Cursor, readNext: () => number): number {
 
 function readAny(cursor: Cursor, least = 1): number {
   const isSigned = cursor.isSign('-') || cursor.isSign('+');
+  if (isSigned) cursor.deeper();
   let left = isSigned ? readSigned(cursor, () => readAny(cursor, POWER)) : readSingle(cursor);
   for (;;) {
     const { kind, text } = cursor.next;

@@ -9,6 +9,11 @@ import type { Steps } from '../leaf.ts';
 import { isNumberWord, numberOf } from '../numbers.ts';
 import { readSelector } from './selectors.ts';
 import { isAggregation } from './signatures.ts';
+import { TEXT_LIMIT } from './tokens.ts';
+import { matcherSize, type Matcher } from '../matchers.ts';
+import { QuestionError } from '../question-error.ts';
+
+const SELECTORS_LIMIT = 500;
 
 /** How tightly operators bind. Equal ones bind from the left, `^` from the right. */
 const strengths: Readonly<Record<string, number>> = {
@@ -41,6 +46,7 @@ function readLabels(cursor: Cursor): string[] {
     if (text === '' || (kind !== 'name' && kind !== 'string')) {
       cursor.refuse(`expected the name of a label, found ${cursor.found}`);
     }
+    cursor.requireRoom(labels, 'labels in one list');
     labels.push(cursor.take().text);
     if (!cursor.takeSign(',') && !cursor.isSign(')')) {
       cursor.refuse(`expected "," or ")" after a label, found ${cursor.found}`);
@@ -92,6 +98,7 @@ function readArguments(cursor: Cursor): Expression[] {
   const found: Expression[] = [];
   cursor.expectSign('(', 'before the arguments');
   while (!cursor.takeSign(')')) {
+    cursor.requireRoom(found, 'arguments');
     found.push(readExpression(cursor));
     if (cursor.takeSign(',')) {
       if (cursor.isSign(')')) cursor.refuse('expected an argument after ","');
@@ -196,10 +203,21 @@ export function parseQuestion(text: string, steps: Steps): Expression {
   return expression;
 }
 
-/** `up{job="web"}`, as the lists of series and labels take it. */
-export function parseSelector(text: string): Expression & { readonly kind: 'selector' } {
-  const cursor = new Cursor(text, { startMs: 0, endMs: 0, stepMs: 0 });
-  const selector = readSelector(cursor);
-  if (cursor.next.kind !== 'end') cursor.refuse(`expected the end, found ${cursor.found}`);
-  return selector;
+/** Selectors such as `up{job="web"}`, as `match[]` gives them. Together they have the limits of one query. */
+export function parseSelectors(texts: readonly string[]): readonly (readonly Matcher[])[] {
+  const length = texts.reduce((sum, text) => sum + text.length, 0);
+  if (texts.length > SELECTORS_LIMIT || length > TEXT_LIMIT) {
+    throw new QuestionError(
+      `match[] is too long, the limit is ${SELECTORS_LIMIT} selectors with ${TEXT_LIMIT} characters together`,
+    );
+  }
+  let patterns = 0;
+  return texts.map((text) => {
+    const cursor = new Cursor(text, { startMs: 0, endMs: 0, stepMs: 0 });
+    cursor.countPattern(patterns, 0);
+    const { matchers } = readSelector(cursor);
+    if (cursor.next.kind !== 'end') cursor.refuse(`expected the end, found ${cursor.found}`);
+    for (const matcher of matchers) patterns += matcherSize(matcher);
+    return matchers;
+  });
 }

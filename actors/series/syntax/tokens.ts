@@ -12,7 +12,7 @@ export interface Token {
 }
 
 /** Longer questions are refused. */
-const TEXT_LIMIT = 20_000;
+export const TEXT_LIMIT = 20_000;
 
 const space = /(?:\s|#[^\n]*)*/y;
 const duration = /(?:\d+(?:ms|[smhdwy]))+(?!\w)/y;

@@ -14,6 +14,7 @@ import {
   type StoredSeries,
 } from '../../../actors/series/leaf.ts';
 import { labelsTest, type Matcher } from '../../../actors/series/matchers.ts';
+import { QueryBudget } from '../../../actors/series/query-budget.ts';
 import { QuestionError } from '../../../actors/series/question-error.ts';
 import { sampleLine } from '../../../actors/series/sample-line.ts';
 
@@ -51,6 +52,8 @@ export class MemorySource implements LeafSource {
     }
     return chosen.map((one) => ({ ...one, labels: shownLabels(one.labels) }));
   }
+
+  readonly openBudget: LeafSource['openBudget'] = (workLimit) => new QueryBudget({ workLimit });
 
   readonly answer: LeafSource['answer'] = async (questions) => {
     const answers = questions.map(({ leaf, steps }) => {

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { labelsText } from '../../../actors/series/labels.ts';
 import { NO_VALUE, type LeafQuestion, type StoredSeries } from '../../../actors/series/leaf.ts';
 import { numberText } from '../../../actors/series/numbers.ts';
+import { QueryBudget } from '../../../actors/series/query-budget.ts';
 import { answerQuestion, type Answer } from '../../../actors/series/question.ts';
 import { MemorySource, series } from './memory-source.ts';
 
@@ -162,8 +163,8 @@ describe('a question in PromQL', () => {
     const steps = { startMs: 5_000_000, endMs: 10_000_000, stepMs: 1_000 };
     const restsOf = async (text: string): Promise<number> => {
       let rests = 0;
-      const rest = (): undefined => void rests++;
-      const { value } = await ask(text, { steps, rest });
+      const budget = new QueryBudget({ rest: () => void rests++ });
+      const { value } = await ask(text, { steps, budget });
       assert.ok(value.type === 'vector' && value.rows[0]!.values.length === 5_001);
       return rests;
     };

@@ -4,7 +4,7 @@ import { labelsOf, labelValue, withLabel, type Labels } from '../../../actors/se
 import { NO_VALUE } from '../../../actors/series/leaf.ts';
 import { numberOf } from '../../../actors/series/numbers.ts';
 import { durationMs } from '../../../actors/series/syntax/durations.ts';
-import { parseSelector } from '../../../actors/series/syntax/parser.ts';
+import { parseSelectors } from '../../../actors/series/syntax/parser.ts';
 
 /** Values at equal distances: a number, `NO_VALUE` for a stale mark, nothing, or a native histogram. */
 export type Value = number | 'none' | 'histogram';
@@ -78,7 +78,7 @@ function readLine(text: string): Line {
     ...(inside.split(/,\s*$/)[0]!.trim() ? [inside.replace(/,\s*$/, '')] : []),
     'only="here"',
   ];
-  const { matchers } = parseSelector(`${name}{${labels.join(',')}}`);
+  const [matchers = []] = parseSelectors([`${name}{${labels.join(',')}}`]);
   const pairs = matchers.slice(0, -1).map(({ label, value }) => [label, value] as const);
   return { labels: labelsOf(pairs), values: valuesOf(values) };
 }

@@ -7,29 +7,39 @@ import type { LeafQuestion, LeafSeries, MetricDescription } from '../../../serie
 import { chosenLabels, labelsKey, labelValue, METRIC_NAME } from '../../../series/labels.ts';
 import type { Labels } from '../../../series/labels.ts';
 import type { Matcher } from '../../../series/matchers.ts';
+import { labelBytes, QueryBudget, READ_WORK_LIMIT } from '../../../series/query-budget.ts';
 import { QuestionError } from '../../../series/question-error.ts';
 import type { Descriptions } from '../descriptions.ts';
 import type { SeriesStore } from '../store/series-store.ts';
 import { answerInTurns } from './answer-in-turns.ts';
 import { newestLines } from './newest-lines.ts';
-import { findSeries, storedSeries } from './stored-series.ts';
+import { findSeries, storedSeries, visitSeries } from './stored-series.ts';
 
 /** How many values are worked out for one leaf, where they are not sent: a few seconds of work. */
 const FOLDED_LIMIT = 30_000_000;
 
+/** All work for one query is charged to one budget. Default: a budget of its own. */
 export interface PeerAnswers {
   /** A few series at a time. Throws a `QuestionError` if there are too many. */
-  readonly answer: (question: LeafQuestion) => AsyncGenerator<readonly LeafSeries[]>;
+  readonly answer: (
+    question: LeafQuestion,
+    budget?: QueryBudget,
+  ) => AsyncGenerator<readonly LeafSeries[]>;
   readonly find: (
     selectors: readonly (readonly Matcher[])[],
     fromMs: number,
     untilMs: number,
     only?: string,
+    budget?: QueryBudget,
   ) => Promise<readonly Labels[]>;
   readonly describe: (
     selectors: readonly (readonly Matcher[])[],
+    budget?: QueryBudget,
   ) => Promise<readonly MetricDescription[]>;
-  readonly newest: (selectors: readonly (readonly Matcher[])[]) => AsyncGenerator<string>;
+  readonly newest: (
+    selectors: readonly (readonly Matcher[])[],
+    budget?: QueryBudget,
+  ) => AsyncGenerator<string>;
 }
 
 export interface AnswerParts {
@@ -60,63 +70,62 @@ function wantedOf(labels: Labels, only: string | undefined): Labels {
   return chosenLabels(labels, (name) => name === only);
 }
 
+const ownBudget = (): QueryBudget => new QueryBudget({ workLimit: READ_WORK_LIMIT });
+
 export function createPeerAnswers({ store, description, clock }: AnswerParts): PeerAnswers {
   const parts = async () => (await store()).parts();
-  const find: PeerAnswers['find'] = async (selectors, fromMs, untilMs, only) => {
-    const known = new Map<string, Labels>();
-    for (const matchers of selectors) {
-      for (const { labels } of await findSeries(
-        await parts(),
-        { matchers, fromMs, untilMs },
-        clock,
-      )) {
-        const wanted = wantedOf(labels, only);
-        known.set(labelsKey(wanted), wanted);
-      }
-      if (known.size > SERIES_LIMIT) throw tooManySeries();
-    }
-    return [...known.values()];
-  };
   return {
-    find,
-    describe: async (selectors) => {
+    find: async (selectors, fromMs, untilMs, only, budget = ownBudget()) => {
+      const known = new Map<string, Labels>();
+      for (const matchers of selectors) {
+        await visitSeries(await parts(), { matchers, fromMs, untilMs }, budget, (labels, piece) => {
+          const wanted = wantedOf(labels, only);
+          const key = labelsKey(wanted);
+          if (known.has(key)) return 0;
+          requireRoom(known.size + 1, 0);
+          known.set(key, wanted);
+          return labelBytes(wanted) / 3 + 2 * piece.series.text.length;
+        });
+      }
+      return [...known.values()];
+    },
+    describe: async (selectors, budget = ownBudget()) => {
       const untilMs = clock.wallMs();
       const known = new Map<string, MetricDescription>();
       for (const matchers of selectors) {
         const wanted = { matchers, fromMs: untilMs - LOOKBACK_MS, untilMs };
-        for (const { labels, pieces } of await findSeries(await parts(), wanted, clock)) {
-          const found = description(labelValue(labels, METRIC_NAME), pieces.at(-1)!.series.table);
+        await visitSeries(await parts(), wanted, budget, (labels, { series }) => {
+          const found = description(labelValue(labels, METRIC_NAME), series.table);
           if (found !== undefined) known.set(found.name, found);
-        }
+          return 0;
+        });
       }
       return [...known.values()];
     },
-    newest: async function* (selectors) {
-      yield* newestLines((await store()).newest(), selectors, clock);
+    newest: async function* (selectors, budget = ownBudget()) {
+      yield* newestLines((await store()).newest(), selectors, clock, budget);
     },
-    answer: async function* ({ leaf, steps }) {
-      const found = await findSeries(
-        await parts(),
-        {
-          matchers: leaf.matchers,
-          fromMs: steps.startMs - Math.max(leaf.rangeMs, LOOKBACK_MS),
-          untilMs: steps.endMs,
-          apply: leaf.apply,
-        },
-        clock,
-      );
-      const { fold, apply } = leaf;
+    answer: async function* ({ leaf, steps }, budget = ownBudget()) {
+      const { matchers, fold, apply } = leaf;
       const count = apply === 'samples' ? 0 : stepCount(steps);
-      if (fold === undefined) requireRoom(found.length, found.length * count);
-      else if (found.length * count > FOLDED_LIMIT) throw tooManyValues(FOLDED_LIMIT);
+      const fromMs = steps.startMs - Math.max(leaf.rangeMs, LOOKBACK_MS);
+      const wanted = { matchers, fromMs, untilMs: steps.endMs, apply };
+      const heldBefore = budget.heldBytes;
+      const found = await findSeries(await parts(), wanted, budget, (series) => {
+        if (fold === undefined) requireRoom(series, series * count);
+        else if (series * count > FOLDED_LIMIT) throw tooManyValues(FOLDED_LIMIT);
+      });
+      const heldByFound = budget.heldBytes;
       const groups = new Map<string, LeafSeries>();
-      for await (const stored of storedSeries(found, count, clock)) {
-        const series = await answerInTurns(leaf, steps, stored, clock);
+      for await (const stored of storedSeries(found, count, budget)) {
+        const series = await answerInTurns(leaf, steps, stored, budget);
         if (fold === undefined) yield series;
         else foldInto(groups, fold, series);
         requireRoom(groups.size, groups.size * count);
+        budget.holdOnly(heldByFound + 8 * groups.size * count);
       }
       if (groups.size > 0) yield [...groups.values()];
+      budget.holdOnly(heldBefore);
     },
   };
 }

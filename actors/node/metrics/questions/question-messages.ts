@@ -47,6 +47,9 @@ export const seriesQuestion = z.discriminatedUnion('type', [
 ]);
 export type SeriesQuestion = z.infer<typeof seriesQuestion>;
 
+/** The header of the stream. Peers of release 0.2 send an empty one. */
+export const seriesHeader = z.object({ user: z.string().optional() });
+
 const labels = z.array(z.string());
 const bytes = z.instanceof(Uint8Array);
 
@@ -68,7 +71,7 @@ export const seriesAnswer = z.union([
     ),
   }),
   z.object({ lines: z.string() }),
-  z.object({ refused: z.string() }),
+  z.object({ refused: z.string(), isOverload: z.boolean().optional() }),
   z.object({ end: z.literal(true) }),
 ]);
 export type SeriesAnswer = z.infer<typeof seriesAnswer>;
@@ -79,7 +82,7 @@ const sent = ({ buffer, byteOffset, byteLength }: Float64Array): SentSeries['val
 
 /** A copy, since numbers must begin at a multiple of eight. */
 const received = (bytes: Uint8Array): Float64Array =>
-  new Float64Array(Uint8Array.from(bytes.subarray(0, bytes.length & ~7)).buffer);
+  new Float64Array(new Uint8Array(bytes.subarray(0, bytes.length & ~7)).buffer);
 
 export const sentSeries = ({ labels, values, times }: LeafSeries): SentSeries => ({
   labels: [...labels],

@@ -7,14 +7,17 @@ import { asSkeinError, SkeinError } from '../../../../runtime/index.ts';
 import type { Clock } from '../../../../runtime/index.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { labelsKey } from '../../../series/labels.ts';
-import type { Labels } from '../../../series/labels.ts';
 import { SERIES_LIMIT, VALUES_LIMIT } from '../../../series/leaf.ts';
-import type { LeafSeries, LeafSource, MetricDescription } from '../../../series/leaf.ts';
-import { QuestionError } from '../../../series/question-error.ts';
+import type { LeafSeries, LeafSource } from '../../../series/leaf.ts';
+import { labelBytes, READ_WORK_LIMIT } from '../../../series/query-budget.ts';
+import type { QueryBudget } from '../../../series/query-budget.ts';
+import { createQueryPool } from '../../../series/query-pool.ts';
+import { OverloadError, QuestionError } from '../../../series/question-error.ts';
 import { tooManySeries, tooManyValues } from './peer-answers.ts';
 import type { PeerAnswers } from './peer-answers.ts';
-import { receivedSeries, sentSeries, seriesAnswer, seriesQuestion } from './question-messages.ts';
+import { receivedSeries, seriesAnswer, seriesHeader } from './question-messages.ts';
 import type { SeriesAnswer, SeriesQuestion } from './question-messages.ts';
+import { answersTo, serve } from './series-server.ts';
 
 const PROTOCOL = '/skein/series/1';
 const ANSWER_LIMIT_MS = 10_000;
@@ -22,10 +25,6 @@ const ANSWER_LIMIT_MS = 10_000;
 const ASKED_LIMIT = 64;
 /** How many are asked at once for all that they have, which is in memory until it is handed on. */
 const WHOLE_LIMIT = 4;
-/** About how long a message is. */
-const MESSAGE_BYTES = 256 * 1024;
-/** A guess at what a series needs beside its values. */
-const LABELS_BYTES = 256;
 
 export interface SeriesSourceParts {
   /** The name of this peer's node. */
@@ -41,88 +40,50 @@ export interface SeriesSource extends LeafSource {
   readonly close: () => void;
 }
 
-/** A message has a limit, and series of many steps reach it soon. */
-function* inMessages<T>(all: readonly T[], bytesOf: (one: T) => number): Generator<T[]> {
-  let [part, bytes]: [T[], number] = [[], 0];
-  for (const one of all) {
-    part.push(one);
-    bytes += bytesOf(one);
-    if (bytes < MESSAGE_BYTES) continue;
-    yield part;
-    [part, bytes] = [[], 0];
+/** An estimate of the memory for a message. */
+function bytesOf(answer: SeriesAnswer): number {
+  const sum = <T>(all: readonly T[], size: (one: T) => number): number =>
+    all.reduce((total, one) => total + size(one), 0);
+  if ('labels' in answer) return sum(answer.labels, labelBytes);
+  if ('metrics' in answer)
+    return sum(answer.metrics, ({ name, help, unit }) => labelBytes([name, help, unit]));
+  if ('series' in answer) {
+    // The values are copied once.
+    return sum(
+      answer.series,
+      ({ labels, values, times }) =>
+        labelBytes(labels) + 2 * (values.length + (times?.length ?? 0)),
+    );
   }
-  if (part.length > 0) yield part;
+  if (!('lines' in answer)) return 0;
+  const { length } = answer.lines;
+  return Buffer.byteLength(answer.lines) === length ? length : 2 * length;
 }
 
-/**
- * Refuses what is too much as soon as it is heard: many peers together could say more than this one has memory for.
- */
-function createCount(): (answer: SeriesAnswer) => void {
-  const found = new Set<string>();
+/** Takes one message of a peer. Returns it without what other peers have said already. */
+type Receive = (answer: SeriesAnswer) => SeriesAnswer;
+
+/** Refuses too much as soon as it arrives: many peers together could send more than this one has memory for. */
+function createReceiver(budget: QueryBudget): Receive {
+  const seen = new Set<string>();
+  const isNew = (key: string): boolean => seen.size < seen.add(key).size;
   let [series, values] = [0, 0];
-  return (answer) => {
-    if ('labels' in answer) for (const labels of answer.labels) found.add(labelsKey(labels));
-    if ('series' in answer) {
+  return (message) => {
+    let answer = message;
+    if ('labels' in answer) {
+      answer = { labels: answer.labels.filter((labels) => isNew(labelsKey(labels))) };
+      series += answer.labels.length;
+    } else if ('metrics' in answer) {
+      answer = { metrics: answer.metrics.filter(({ name }) => isNew(name)) };
+    } else if ('series' in answer) {
       series += answer.series.length;
       for (const one of answer.series) values += one.values.length / 8;
     }
-    if (series > SERIES_LIMIT || found.size > SERIES_LIMIT) throw tooManySeries();
+    if (series > SERIES_LIMIT) throw tooManySeries();
     if (values > VALUES_LIMIT) throw tooManyValues();
+    budget.hold(bytesOf(answer));
+    return answer;
   };
-}
-
-/** What a peer says to a question, part by part. */
-async function* answersTo(
-  answers: PeerAnswers,
-  question: SeriesQuestion,
-): AsyncGenerator<SeriesAnswer> {
-  switch (question.type) {
-    case 'answer':
-      for (const [at, one] of question.questions.entries()) {
-        for await (const series of answers.answer(one)) {
-          for (const some of inMessages(
-            series,
-            ({ values }) => LABELS_BYTES + 16 * values.length,
-          )) {
-            yield { question: at, series: some.map(sentSeries) };
-          }
-        }
-      }
-      return;
-    case 'find':
-      for (const some of inMessages(
-        await answers.find(question.selectors, question.fromMs, question.untilMs, question.only),
-        (labels) => labels.join().length,
-      )) {
-        yield { labels: some.map((labels) => [...labels]) };
-      }
-      return;
-    case 'describe':
-      for (const some of inMessages(
-        await answers.describe(question.selectors),
-        ({ help }) => LABELS_BYTES + help.length,
-      )) {
-        yield { metrics: some };
-      }
-      return;
-    case 'newest':
-      for await (const lines of answers.newest(question.selectors)) yield { lines };
-  }
-}
-
-async function serve(answers: PeerAnswers, stream: Duplex): Promise<void> {
-  const talk = talkOver(stream);
-  try {
-    for await (const question of talk.hear(seriesQuestion)) {
-      for await (const answer of answersTo(answers, question)) await talk.say(answer);
-      break;
-    }
-    await talk.say({ end: true } satisfies SeriesAnswer);
-  } catch (error) {
-    if (!(error instanceof QuestionError)) throw error;
-    await talk.say({ refused: error.message } satisfies SeriesAnswer);
-  }
-  talk.end();
 }
 
 /** Why a peer cannot be asked. */
@@ -135,18 +96,23 @@ function troubleWith(member: Member | undefined): string | undefined {
 
 export function createSeriesSource(parts: SeriesSourceParts): SeriesSource {
   const { node, view, mesh, clock, answers } = parts;
+  const openBudget = createQueryPool(clock);
   const stop =
     answers === undefined
       ? () => undefined
-      : mesh.handleStream(PROTOCOL, (_from, _header, stream) => {
-          serve(answers, stream).catch(() => stream.destroy());
+      : mesh.handleStream(PROTOCOL, (_from, header, stream) => {
+          const budget = openBudget(READ_WORK_LIMIT, seriesHeader.safeParse(header).data?.user);
+          serve(answers, stream, budget)
+            .catch(() => stream.destroy())
+            .finally(() => budget.close());
         });
   if (answers !== undefined) mesh.setFacts({ keepsSeries: true });
 
   const askOther = async (
     asked: string,
     question: SeriesQuestion,
-    count: (answer: SeriesAnswer) => void,
+    user: string | undefined,
+    receive: Receive,
   ): Promise<SeriesAnswer[]> => {
     const member = mesh.memberNamed(asked);
     const why = troubleWith(member);
@@ -160,7 +126,11 @@ export function createSeriesSource(parts: SeriesSourceParts): SeriesSource {
       stream?.destroy(late());
     });
     try {
-      const opened = await mesh.openStream(member!.peer, PROTOCOL, {});
+      const opened = await mesh.openStream(
+        member!.peer,
+        PROTOCOL,
+        user === undefined ? {} : { user },
+      );
       if (!opened.ok) throw opened.error;
       stream = opened.value;
       if (isLate) throw late();
@@ -169,10 +139,11 @@ export function createSeriesSource(parts: SeriesSourceParts): SeriesSource {
       talk.end();
       const heard: SeriesAnswer[] = [];
       for await (const answer of talk.hear(seriesAnswer)) {
-        if ('refused' in answer) throw new QuestionError(answer.refused);
+        if ('refused' in answer) {
+          throw new (answer.isOverload === true ? OverloadError : QuestionError)(answer.refused);
+        }
         if ('end' in answer) return heard;
-        count(answer);
-        heard.push(answer);
+        heard.push(receive(answer));
       }
       throw new SkeinError('unavailable', 'its answer broke off');
     } catch (error) {
@@ -186,14 +157,17 @@ export function createSeriesSource(parts: SeriesSourceParts): SeriesSource {
   const askHere = async (
     known: PeerAnswers,
     question: SeriesQuestion,
-    count: (answer: SeriesAnswer) => void,
+    user: string | undefined,
+    receive: Receive,
   ): Promise<SeriesAnswer[]> => {
     const said: SeriesAnswer[] = [];
-    for await (const answer of answersTo(known, question)) {
-      count(answer);
-      said.push(answer);
+    const budget = openBudget(READ_WORK_LIMIT, user);
+    try {
+      for await (const answer of answersTo(known, question, budget)) said.push(receive(answer));
+      return said;
+    } finally {
+      budget.close();
     }
-    return said;
   };
 
   const allNodes = (): readonly string[] => {
@@ -202,19 +176,26 @@ export function createSeriesSource(parts: SeriesSourceParts): SeriesSource {
   };
 
   /** What those of them say that answer. Stops with the first `QuestionError`. */
-  const askAll = async (question: SeriesQuestion, nodes = allNodes()) => {
+  const askAll = async (
+    question: SeriesQuestion,
+    user: string | undefined,
+    budget: QueryBudget,
+    nodes = allNodes(),
+  ) => {
     const said: SeriesAnswer[] = [];
     const missing: string[] = [];
     const asked = nodes.values();
-    const count = createCount();
+    const receive = createReceiver(budget);
+    budget.onClose(() => (said.length = 0));
     const askInTurn = async (): Promise<void> => {
       for (const one of asked) {
+        // After a refusal, no further peer is asked.
+        budget.charge(0);
         try {
-          const heard =
-            one === node && answers !== undefined
-              ? askHere(answers, question, count)
-              : askOther(one, question, count);
-          said.push(...(await heard));
+          const heard = await (one === node && answers !== undefined
+            ? askHere(answers, question, user, receive)
+            : askOther(one, question, user, receive));
+          said.push(...heard);
         } catch (error) {
           if (error instanceof QuestionError) throw error;
           missing.push(`${one} did not answer: ${asSkeinError(error).message}`);
@@ -222,19 +203,30 @@ export function createSeriesSource(parts: SeriesSourceParts): SeriesSource {
       }
     };
     await Promise.all(Array.from({ length: ASKED_LIMIT }, askInTurn));
+    budget.charge(0);
     return { said, missing: missing.sort() };
   };
 
+  /** The caller accounts for the messages from here on. */
+  const collect = async (question: SeriesQuestion, user: string | undefined) => {
+    const budget = openBudget(READ_WORK_LIMIT, user);
+    try {
+      const { said, missing } = await askAll(question, user, budget);
+      return { said: [...said], missing };
+    } finally {
+      budget.close();
+    }
+  };
+
   return {
-    answer: async (questions) => {
-      if (questions.length === 0) return { series: [], missing: [] };
-      const { said, missing } = await askAll({
-        type: 'answer',
-        questions: questions.map(({ leaf, steps }) => ({
-          leaf: { ...leaf, matchers: [...leaf.matchers], numbers: [...leaf.numbers] },
-          steps,
-        })),
-      });
+    openBudget,
+    answer: async (asked, user) => {
+      if (asked.length === 0) return { series: [], missing: [] };
+      const questions = asked.map(({ leaf, steps }) => ({
+        leaf: { ...leaf, matchers: [...leaf.matchers], numbers: [...leaf.numbers] },
+        steps,
+      }));
+      const { said, missing } = await collect({ type: 'answer', questions }, user);
       const series = questions.map((): LeafSeries[] => []);
       for (const answer of said) {
         if (!('series' in answer)) continue;
@@ -242,35 +234,41 @@ export function createSeriesSource(parts: SeriesSourceParts): SeriesSource {
       }
       return { series, missing };
     },
-    find: async (selectors, fromMs, untilMs, only) => {
+    find: async (selectors, fromMs, untilMs, only, user) => {
       const wanted = selectors.map((matchers) => [...matchers]);
       const times = { fromMs, untilMs, ...(only !== undefined && { only }) };
-      const { said, missing } = await askAll({ type: 'find', selectors: wanted, ...times });
-      const known = new Map<string, Labels>();
-      for (const answer of said) {
-        if (!('labels' in answer)) continue;
-        for (const labels of answer.labels) known.set(labelsKey(labels), labels);
-      }
-      return { series: [...known.values()], missing };
+      const { said, missing } = await collect({ type: 'find', selectors: wanted, ...times }, user);
+      return {
+        series: said.flatMap((answer) => ('labels' in answer ? answer.labels : [])),
+        missing,
+      };
     },
-    describe: async (selectors) => {
+    describe: async (selectors, user) => {
       const wanted = selectors.map((matchers) => [...matchers]);
-      const { said, missing } = await askAll({ type: 'describe', selectors: wanted });
-      const known = new Map<string, MetricDescription>();
-      for (const answer of said) {
-        if (!('metrics' in answer)) continue;
-        for (const metric of answer.metrics) known.set(metric.name, metric);
-      }
-      return { metrics: [...known.values()], missing };
+      const { said, missing } = await collect({ type: 'describe', selectors: wanted }, user);
+      return {
+        metrics: said.flatMap((answer) => ('metrics' in answer ? answer.metrics : [])),
+        missing,
+      };
     },
-    newest: async function* (selectors) {
-      const wanted = selectors.map((matchers) => [...matchers]);
+    newest: async function* (selectors, user) {
+      const question: SeriesQuestion = {
+        type: 'newest',
+        selectors: selectors.map((matchers) => [...matchers]),
+      };
       const nodes = allNodes();
       for (let first = 0; first < nodes.length; first += WHOLE_LIMIT) {
-        const some = nodes.slice(first, first + WHOLE_LIMIT);
-        const { said, missing } = await askAll({ type: 'newest', selectors: wanted }, some);
-        for (const sentence of missing) yield `# ${sentence.replaceAll('\n', ' ')}\n`;
-        for (const answer of said) if ('lines' in answer) yield answer.lines;
+        const budget = openBudget(READ_WORK_LIMIT, user);
+        try {
+          const some = nodes.slice(first, first + WHOLE_LIMIT);
+          const { said, missing } = await askAll(question, user, budget, some);
+          for (const sentence of missing) yield `# ${sentence.replaceAll('\n', ' ')}\n`;
+          for (const answer of said) if ('lines' in answer) yield answer.lines;
+          // If the pool closed the budget while a slow client was reading, lines are missing.
+          budget.charge(0);
+        } finally {
+          budget.close();
+        }
       }
     },
     close: stop,

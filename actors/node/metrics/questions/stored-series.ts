@@ -1,18 +1,18 @@
 // Finds series in all parts of a store, and hands over their samples a few series at a time, so that a peer stays awake.
 
-import type { Clock } from '../../../../runtime/index.ts';
-import { wait } from '../../../../runtime/index.ts';
 import { labelsKey, labelValue, METRIC_NAME, shownLabels } from '../../../series/labels.ts';
 import type { Labels } from '../../../series/labels.ts';
 import type { LeafFunction, Samples, StoredSeries } from '../../../series/leaf.ts';
 import { labelsTest, nameTest } from '../../../series/matchers.ts';
 import type { Matcher } from '../../../series/matchers.ts';
+import { labelBytes, labelWork, MIB } from '../../../series/query-budget.ts';
+import type { QueryBudget } from '../../../series/query-budget.ts';
 import { QuestionError } from '../../../series/question-error.ts';
 import { OUTLINE_STEP_MS } from '../store/outline.ts';
 import { COLUMN } from '../store/sealed-file.ts';
 import type { ColumnKind } from '../store/sealed-file.ts';
 import type { PartSeries, SeriesPart } from '../store/series-part.ts';
-import { labelsOfSeries } from '../store/series-text.ts';
+import { labelsOfSeries, parseWork } from '../store/series-text.ts';
 import { joinSamples, rowsBetween } from './joined-samples.ts';
 import { readValues } from '../store/value-columns.ts';
 
@@ -20,8 +20,12 @@ import { readValues } from '../store/value-columns.ts';
 const SAMPLES_LIMIT = 20_000_000;
 /** How many are read without a pause. */
 const BATCH_SAMPLES = 50_000;
-/** The labels of so many series are read without a pause. */
-const BATCH_SERIES = 1_000;
+/** The work to unpack one sample, to look at one series in one part, and to open a part. */
+const [SAMPLE_WORK, VISIT_WORK, PART_WORK] = [4, 50, 10_000];
+/** The memory of a `Piece` without its text. */
+const PIECE_BYTES = 200;
+/** Labels are cached from one part to the next, up to this size. */
+const CACHE_LIMIT_BYTES = 24 * MIB;
 /** Two steps of an outline. */
 const OUTLINE_LOOKBACK_MS = 2 * OUTLINE_STEP_MS;
 
@@ -70,46 +74,97 @@ function partsFor(parts: readonly SeriesPart[], fromMs: number, untilMs: number)
   };
 }
 
-/** All series that fit and have a part of this time. */
-export async function findSeries(
-  parts: readonly SeriesPart[],
-  { matchers, fromMs, untilMs, apply = 'newest' }: Wanted,
-  clock: Clock,
-): Promise<readonly FoundSeries[]> {
-  const fits = labelsTest(matchers);
-  const fitsName = nameTest(matchers);
-  /** The same series is in many parts. */
-  const judged = new Map<string, Labels | undefined>();
-  const labelsOf = ({ text, table }: PartSeries, tableKey: string): Labels | undefined => {
-    const key = `${tableKey}\n${text}`;
-    if (judged.has(key)) return judged.get(key);
+/** The labels of a series if they fit. The same series is in many parts, so results are cached. */
+function createLabelReader(
+  matchers: readonly Matcher[],
+  budget: QueryBudget,
+): (series: PartSeries) => Labels | undefined {
+  const fits = labelsTest(matchers, budget);
+  const tableKeys = new WeakMap<PartSeries['table'], string>();
+  const cache = new Map<string, Map<string, Labels | undefined>>();
+  let cachedBytes = 0;
+  return ({ text, table }) => {
+    const tableKey = tableKeys.get(table) ?? labelsKey(table.labels);
+    tableKeys.set(table, tableKey);
+    const known = cache.get(tableKey) ?? new Map<string, Labels | undefined>();
+    if (known.has(text)) return known.get(text);
+    budget.charge(parseWork(text));
     const labels = labelsOfSeries(text, table.labels, table.isOwn);
     const fitting = fits(labels) ? shownLabels(labels) : undefined;
-    judged.set(key, fitting);
+    const bytes =
+      64 +
+      2 * (text.length + (known.size === 0 ? tableKey.length : 0)) +
+      24 * (fitting?.length ?? 0);
+    if (cachedBytes + bytes > CACHE_LIMIT_BYTES) return fitting;
+    budget.hold(bytes);
+    cachedBytes += bytes;
+    cache.set(tableKey, known.set(text, fitting));
     return fitting;
   };
-  const found = new Map<string, { readonly labels: Labels; readonly pieces: Piece[] }>();
+}
+
+/** Visits each series that fits, once for each part of this time that has it. `visit` returns the bytes that it keeps. */
+export async function visitSeries(
+  parts: readonly SeriesPart[],
+  { matchers, fromMs, untilMs, apply = 'newest' }: Wanted,
+  budget: QueryBudget,
+  visit: (labels: Labels, piece: Piece) => number,
+): Promise<void> {
+  const labelsOf = createLabelReader(matchers, budget);
+  await budget.spend(0);
+  const fitsName = nameTest(matchers, budget);
   const { chosen, fullFromMs } = partsFor(parts, fromMs, untilMs);
+  let keptBytes = budget.heldBytes;
   for (const part of chosen) {
-    const { times, series } = await part.find(fitsName);
-    const tableKeys = new Map<unknown, string>();
-    for (const [at, one] of series.entries()) {
-      if ((at + 1) % BATCH_SERIES === 0) await wait(clock, 0);
-      const tableKey = tableKeys.get(one.table) ?? labelsKey(one.table.labels);
-      tableKeys.set(one.table, tableKey);
-      const labels = labelsOf(one, tableKey);
+    await budget.spend(0);
+    let names = 0;
+    const { times, series } = await part.find((name) => {
+      names++;
+      return fitsName(name);
+    });
+    const rows = part.isOutline ? times.filter((atMs) => atMs < fullFromMs) : times;
+    const listBytes = series.reduce((sum, { text }) => sum + PIECE_BYTES / 2 + text.length, 0);
+    budget.charge(PART_WORK + 5 * names);
+    budget.hold(listBytes);
+    for (const one of series) {
+      const rest = budget.spend(VISIT_WORK + one.text.length / 16);
+      if (rest !== undefined) await rest;
+      const labels = labelsOf(one);
       if (labels === undefined) continue;
       if (part.isOutline && one.kind !== kindInOutline(labelValue(labels, METRIC_NAME), apply)) {
         continue;
       }
-      const rows = part.isOutline ? times.filter((atMs) => atMs < fullFromMs) : times;
-      const piece = { part, times: rows, series: one };
-      const key = labelsKey(labels);
-      const known = found.get(key);
-      if (known === undefined) found.set(key, { labels, pieces: [piece] });
-      else known.pieces.push(piece);
+      budget.charge(labelWork(labels) / 2);
+      const bytes = visit(labels, { part, times: rows, series: one });
+      budget.hold(bytes);
+      keptBytes += bytes;
     }
+    budget.hold(-listBytes);
   }
+  budget.holdOnly(keptBytes);
+}
+
+/** All series that fit and have a part of this time. `check` is called with their number as it grows. */
+export async function findSeries(
+  parts: readonly SeriesPart[],
+  wanted: Wanted,
+  budget: QueryBudget,
+  check: (count: number) => void,
+): Promise<readonly FoundSeries[]> {
+  const found = new Map<string, { readonly labels: Labels; readonly pieces: Piece[] }>();
+  await visitSeries(parts, wanted, budget, (labels, piece) => {
+    const key = labelsKey(labels);
+    const known = found.get(key);
+    const pieceBytes = PIECE_BYTES + piece.series.text.length;
+    if (known !== undefined) {
+      known.pieces.push(piece);
+      return pieceBytes;
+    }
+    check(found.size + 1);
+    found.set(key, { labels, pieces: [piece] });
+    // The labels are slices of the text, so only the key is a copy.
+    return pieceBytes + labelBytes(labels) / 3;
+  });
   return [...found.values()];
 }
 
@@ -120,7 +175,7 @@ const samplesIn = ({ pieces }: FoundSeries): number =>
 export async function* storedSeries(
   found: readonly FoundSeries[],
   steps: number,
-  clock: Clock,
+  budget: QueryBudget,
 ): AsyncGenerator<readonly StoredSeries[]> {
   const total = found.reduce((sum, series) => sum + samplesIn(series), 0);
   if (total > SAMPLES_LIMIT) {
@@ -130,13 +185,14 @@ export async function* storedSeries(
   }
   for (let first = 0; first < found.length;) {
     let next = first;
-    for (let samples = 0; next < found.length; next++) {
-      samples += Math.max(samplesIn(found[next]!), steps, BATCH_SAMPLES / BATCH_SERIES);
-      if (next > first && samples > BATCH_SAMPLES) break;
+    for (let samples = 0; next < found.length && samples < BATCH_SAMPLES; next++) {
+      const size = Math.max(samplesIn(found[next]!), steps, labelWork(found[next]!.labels));
+      budget.charge(SAMPLE_WORK * size);
+      samples += size;
     }
+    await budget.spend(0);
     yield await readBatch(found.slice(first, next));
     first = next;
-    if (first < found.length) await wait(clock, 0);
   }
 }
 

@@ -14,10 +14,13 @@ const HEADERS = {
   'x-prometheus-scrape-timeout-seconds': String(ANSWER_LIMIT_MS / 1_000),
 };
 
+/** How far from the end `# EOF` is looked for. */
+const TAIL_BYTES = 4_096;
+
 export const scrapeByHttp: Scrape = async (address, signal) => {
   const deadline = abortWithin(signal, ANSWER_LIMIT_MS);
   try {
-    return ok(await textOf(await ask(address, deadline)));
+    return ok(await bodyOf(await ask(address, deadline)));
   } catch (error) {
     if (!deadline.aborted || signal.aborted) return failed(asSkeinError(error));
     const why = `it has not answered within ${ANSWER_LIMIT_MS / 1_000} s`;
@@ -41,27 +44,34 @@ function ask(
   });
 }
 
-async function textOf(answer: IncomingMessage): Promise<string> {
+async function bodyOf(answer: IncomingMessage): Promise<Buffer> {
   const { statusCode = 0, headers } = answer;
   if (statusCode !== 200) {
     answer.destroy();
     const more = statusCode >= 300 && statusCode < 400 ? ', and redirects are not followed' : '';
     throw new SkeinError('unavailable', `it answers with status ${statusCode}${more}`);
   }
-  const chunks: Buffer[] = [];
+  if (headers['content-encoding'] === 'gzip') {
+    answer.destroy();
+    throw new SkeinError('unavailable', 'its answer is compressed, although that was not accepted');
+  }
+  // One buffer that doubles: a list of chunks would grow with their number, and each may have one byte.
+  let body = Buffer.alloc(0);
   let bytes = 0;
   for await (const chunk of answer as AsyncIterable<Buffer>) {
-    chunks.push(chunk);
+    const at = bytes;
     bytes += chunk.length;
     if (bytes > ANSWER_LIMIT_BYTES) {
       const most = ANSWER_LIMIT_BYTES / 1024 ** 2;
       throw new SkeinError('too-large', `its answer is longer than ${most} MiB`);
     }
+    if (bytes > body.length) body = Buffer.concat([body], Math.min(2 * bytes, ANSWER_LIMIT_BYTES));
+    chunk.copy(body, at);
   }
-  const text = Buffer.concat(chunks).toString('utf8');
   const isOpenMetrics = headers['content-type']?.includes('openmetrics') === true;
-  if (isOpenMetrics && !text.trimEnd().endsWith('# EOF')) {
+  const tail = body.toString('utf8', Math.max(0, bytes - TAIL_BYTES), bytes);
+  if (isOpenMetrics && !tail.trimEnd().endsWith('# EOF')) {
     throw new SkeinError('unavailable', 'its answer was cut short');
   }
-  return text;
+  return body.subarray(0, bytes);
 }

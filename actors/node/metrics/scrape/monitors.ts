@@ -2,6 +2,7 @@
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { LabelSelector } from 'kubernetes-types/meta/v1.d.ts';
+import { z } from 'zod';
 import type { CustomKind, KubernetesObject, Stored } from '../../../kinds/kinds.ts';
 import { lastingContainers } from '../../../kinds/pod/lasting-containers.ts';
 import {
@@ -11,6 +12,8 @@ import {
 } from '../../../kinds/values/label-selectors.ts';
 import { POD_MONITOR, reachOf, SERVICE_MONITOR } from '../../../objects/monitor-reach.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
+import { PATH_LIMIT } from './scrape-target.ts';
+import type { ScrapeProblem } from './scrape-target.ts';
 
 /** One port of a pod that is scraped. */
 export interface WantedPort {
@@ -21,38 +24,122 @@ export interface WantedPort {
   readonly labels: Readonly<Record<string, string>>;
 }
 
-export interface Monitors {
-  readonly ofPods: readonly Monitor[];
-  readonly ofServices: readonly Monitor[];
-}
+const ENDPOINTS_LIMIT = 1_000;
+/** The longest name of a port. */
+const NAME_LIMIT = 253;
 
-interface Endpoint {
-  readonly port?: string;
-  readonly portNumber?: number;
-  readonly targetPort?: string | number;
-  readonly path?: string;
-  readonly scheme?: string;
-  readonly params?: Readonly<Record<string, readonly string[]>>;
-}
+const portField = z.union([z.string().max(NAME_LIMIT), z.number()]).nullish();
+const endpointSchema = z.object({
+  port: portField,
+  portNumber: portField,
+  targetPort: portField,
+  path: z.string().default('/metrics'),
+  scheme: z.string().nullish(),
+  params: z.record(z.string(), z.array(z.union([z.string(), z.number(), z.boolean()]))).default({}),
+});
 
-interface Monitor extends KubernetesObject {
+/** A definition may let anything pass, so nothing here is trusted. */
+interface MonitorObject extends KubernetesObject {
   readonly spec?: {
-    readonly jobLabel?: string;
+    readonly jobLabel?: unknown;
     readonly selector?: LabelSelector;
-    readonly podMetricsEndpoints?: readonly Endpoint[];
-    readonly endpoints?: readonly Endpoint[];
+    readonly podMetricsEndpoints?: unknown;
+    readonly endpoints?: unknown;
   };
 }
 
-export function monitorsIn(view: Pick<ObjectView, 'kinds' | 'list'>): Monitors {
-  const listed = (kind: CustomKind): readonly Monitor[] =>
-    view.kinds().stored(kind) === undefined ? [] : (view.list(kind) as readonly Monitor[]);
-  return { ofPods: listed(POD_MONITOR), ofServices: listed(SERVICE_MONITOR) };
+type Endpoint = Pick<z.infer<typeof endpointSchema>, 'port' | 'portNumber' | 'targetPort'> &
+  Pick<WantedPort, 'path' | 'isTls'>;
+
+interface Monitor {
+  /** `namespace/name`. */
+  readonly name: string;
+  readonly reach: 'all' | ReadonlySet<unknown>;
+  readonly selector: ReturnType<typeof selectorOf>;
+  readonly jobLabel: string;
+  readonly endpoints: readonly Endpoint[];
 }
 
-function coversNamespace(monitor: Monitor, namespace: string): boolean {
-  const reach = reachOf(monitor);
-  return reach === 'all' || reach.includes(namespace);
+export interface Monitors {
+  readonly ofPods: readonly Monitor[];
+  readonly ofServices: readonly Monitor[];
+  /** Of monitors that are ignored. */
+  readonly problems: readonly ScrapeProblem[];
+}
+
+function readEndpoint(given: unknown): Endpoint {
+  const tooLong = (): Error =>
+    new Error(`a path is too long, the limit is ${PATH_LIMIT} characters`);
+  const { params: raw } = (given ?? {}) as { readonly params?: unknown };
+  // Checked first, because each wrong item would become an error of its own.
+  if (JSON.stringify(raw ?? {}).length > 2 * PATH_LIMIT) throw tooLong();
+  const read = endpointSchema.safeParse(given);
+  if (!read.success) {
+    throw new Error(`an endpoint has an invalid ${read.error.issues[0]!.path.join('.') || 'form'}`);
+  }
+  const { path: bare, scheme, params, ...ports } = read.data;
+  const pairs = Object.entries(params).flatMap(([name, values]) =>
+    values.map((value): [string, string] => [name, String(value)]),
+  );
+  const path = pairs.length === 0 ? bare : `${bare}?${String(new URLSearchParams(pairs))}`;
+  if (path.length > PATH_LIMIT) throw tooLong();
+  return { ...ports, path, isTls: scheme?.toLowerCase() === 'https' };
+}
+
+/** Throws for a selector that could not be matched. */
+function readSelector(given: LabelSelector | undefined): Monitor['selector'] {
+  const selector = selectorOf(given);
+  if ((selector ?? []).every(({ key }) => typeof key === 'string')) return selector;
+  throw new Error('a key of its selector is not a string');
+}
+
+/** The monitor, or why it is ignored. */
+function readMonitor(
+  object: MonitorObject,
+  field: 'podMetricsEndpoints' | 'endpoints',
+): Monitor | string {
+  const { metadata, spec } = object;
+  try {
+    const endpoints = spec?.[field] ?? [];
+    if (!Array.isArray(endpoints)) return `${field} is not a list`;
+    if (endpoints.length > ENDPOINTS_LIMIT) {
+      return `it has too many endpoints, the limit is ${ENDPOINTS_LIMIT}`;
+    }
+    const reach = reachOf(object);
+    return {
+      name: `${metadata?.namespace}/${metadata?.name}`,
+      reach: reach === 'all' ? reach : new Set(reach),
+      selector: readSelector(spec?.selector),
+      jobLabel: typeof spec?.jobLabel === 'string' ? spec.jobLabel : '',
+      endpoints: endpoints.map(readEndpoint),
+    };
+  } catch (error) {
+    return (error as Error).message;
+  }
+}
+
+/** Stored objects never change, so each version is read once. */
+const readMonitors = new WeakMap<MonitorObject, Monitor | string>();
+
+export function monitorsIn(view: Pick<ObjectView, 'kinds' | 'list'>): Monitors {
+  const problems: ScrapeProblem[] = [];
+  const listed = (kind: CustomKind, title: string): readonly Monitor[] => {
+    if (view.kinds().stored(kind) === undefined) return [];
+    const field = kind === POD_MONITOR ? 'podMetricsEndpoints' : 'endpoints';
+    return (view.list(kind) as readonly MonitorObject[]).flatMap((object) => {
+      const monitor = readMonitors.get(object) ?? readMonitor(object, field);
+      readMonitors.set(object, monitor);
+      if (typeof monitor !== 'string') return [monitor];
+      const { namespace = '', name } = object.metadata ?? {};
+      problems.push({
+        namespace,
+        sentence: `${title} ${namespace}/${name} is ignored: ${monitor}`,
+      });
+      return [];
+    });
+  };
+  const ofPods = listed(POD_MONITOR, 'PodMonitor');
+  return { ofPods, ofServices: listed(SERVICE_MONITOR, 'ServiceMonitor'), problems };
 }
 
 /** By number, or by the name that a container gives it. */
@@ -63,81 +150,66 @@ export function portOfPod(pod: Readonly<Pod>, port: string | number): number | u
   return named ?? (/^\d{1,5}$/.test(port) ? Number(port) : undefined);
 }
 
-function pathOf({ path = '/metrics', params = {} }: Endpoint): string {
-  const pairs = Object.entries(params).flatMap(([name, values]) =>
-    values.map((value): [string, string] => [name, value]),
-  );
-  return pairs.length === 0 ? path : `${path}?${String(new URLSearchParams(pairs))}`;
-}
-
 const wanted = (
-  endpoint: Endpoint,
+  { path, isTls }: Endpoint,
   port: number | undefined,
   labels: WantedPort['labels'],
-): readonly WantedPort[] =>
-  port === undefined
-    ? []
-    : [{ port, path: pathOf(endpoint), isTls: endpoint.scheme?.toLowerCase() === 'https', labels }];
+): WantedPort | undefined => (port === undefined ? undefined : { port, path, isTls, labels });
 
 /** Every object has a `constructor`, which is no label. */
 const jobIn = (
   labels: Readonly<Record<string, string>>,
-  { jobLabel = '' }: NonNullable<Monitor['spec']>,
+  { jobLabel }: Monitor,
 ): string | undefined => (Object.hasOwn(labels, jobLabel) ? labels[jobLabel] : undefined);
 
-function ofPodMonitor(pod: Stored<'Pod'>, monitor: Monitor): readonly WantedPort[] {
-  const { metadata, spec = {} } = monitor;
-  const { namespace = '', labels = {} } = pod.metadata ?? {};
-  if (!coversNamespace(monitor, namespace) || !matchesLabels(selectorOf(spec.selector), labels)) {
-    return [];
+function* ofPodMonitor(pod: Stored<'Pod'>, monitor: Monitor): Generator<WantedPort | undefined> {
+  const { labels = {} } = pod.metadata ?? {};
+  if (!matchesLabels(monitor.selector, labels)) return;
+  const job = jobIn(labels, monitor) ?? monitor.name;
+  for (const endpoint of monitor.endpoints) {
+    const asked = endpoint.port ?? endpoint.portNumber ?? endpoint.targetPort ?? '';
+    yield wanted(endpoint, portOfPod(pod, asked), { job, endpoint: String(asked) });
   }
-  const job = jobIn(labels, spec) ?? `${metadata?.namespace}/${metadata?.name}`;
-  return (spec.podMetricsEndpoints ?? []).flatMap((endpoint) => {
-    const asked = endpoint.port ?? endpoint.portNumber ?? endpoint.targetPort;
-    if (asked === undefined) return [];
-    return wanted(endpoint, portOfPod(pod, asked), { job, endpoint: String(asked) });
-  });
 }
 
-function ofServiceMonitor(
+function* ofServiceMonitor(
   pod: Stored<'Pod'>,
   monitor: Monitor,
-  services: readonly Stored<'Service'>[],
-): readonly WantedPort[] {
-  const { spec = {} } = monitor;
-  if (!coversNamespace(monitor, pod.metadata?.namespace ?? '')) return [];
-  const selector = selectorOf(spec.selector);
-  return services
-    .filter(({ metadata }) => matchesLabels(selector, metadata?.labels))
-    .flatMap((service) => {
-      const { name = '', labels = {} } = service.metadata ?? {};
-      const job = jobIn(labels, spec) ?? name;
-      return (spec.endpoints ?? []).flatMap((endpoint) => {
-        const { port: asked, targetPort } = endpoint;
-        const ofService = service.spec?.ports?.find((one) => one.name === asked);
-        const target = targetPort ?? ofService?.targetPort ?? ofService?.port;
-        if (target === undefined) return [];
-        const told = { job, service: name, endpoint: String(asked ?? target) };
-        return wanted(endpoint, portOfPod(pod, target), told);
-      });
-    });
+  service: Stored<'Service'>,
+): Generator<WantedPort | undefined> {
+  const { name = '', labels = {} } = service.metadata ?? {};
+  if (!matchesLabels(monitor.selector, labels)) return;
+  const job = jobIn(labels, monitor) ?? name;
+  for (const endpoint of monitor.endpoints) {
+    const { port: asked, targetPort } = endpoint;
+    const ofService = service.spec?.ports?.find((one) => one.name === asked);
+    const target = targetPort ?? ofService?.targetPort ?? ofService?.port ?? '';
+    const told = { job, service: name, endpoint: String(asked ?? target) };
+    yield wanted(endpoint, portOfPod(pod, target), told);
+  }
 }
 
-/** What monitors want of a pod. */
-export function monitoredPorts(
+/** The ports of a pod that monitors select. Each other step yields undefined, so that the caller can bound the work. */
+export function* monitoredPorts(
   pod: Stored<'Pod'>,
   monitors: Monitors,
   view: Pick<ObjectView, 'list'>,
-): readonly WantedPort[] {
+): Generator<WantedPort | undefined> {
   const { namespace = '', labels = {} } = pod.metadata ?? {};
-  const services =
-    monitors.ofServices.length === 0
-      ? []
-      : view
-          .list('Service', namespace)
-          .filter(({ spec }) => matchesLabels(selectorOfLabels(spec?.selector), labels));
-  return [
-    ...monitors.ofPods.flatMap((monitor) => ofPodMonitor(pod, monitor)),
-    ...monitors.ofServices.flatMap((monitor) => ofServiceMonitor(pod, monitor, services)),
-  ];
+  const covers = ({ reach }: Monitor): boolean => reach === 'all' || reach.has(namespace);
+  for (const monitor of monitors.ofPods.filter(covers)) {
+    yield undefined;
+    yield* ofPodMonitor(pod, monitor);
+  }
+  const ofServices = monitors.ofServices.filter(covers);
+  if (ofServices.length === 0) return;
+  const services = view
+    .list('Service', namespace)
+    .filter(({ spec }) => matchesLabels(selectorOfLabels(spec?.selector), labels));
+  for (const monitor of ofServices) {
+    for (const service of services) {
+      yield undefined;
+      yield* ofServiceMonitor(pod, monitor, service);
+    }
+  }
 }

@@ -20,8 +20,24 @@ export interface ScrapeTarget {
   readonly address: ScrapeAddress;
 }
 
+/** Why a pod or a monitor gives no metrics. */
+export interface ScrapeProblem {
+  readonly namespace: string;
+  readonly sentence: string;
+}
+
+export interface ScrapePlan {
+  readonly targets: readonly ScrapeTarget[];
+  readonly problems: readonly ScrapeProblem[];
+}
+
+/** For the path of a target, with its query. */
+export const PATH_LIMIT = 4_096;
 export const ANSWER_LIMIT_MS = 10_000;
 export const ANSWER_LIMIT_BYTES = 10 * 1024 * 1024;
 
-/** Errors: timeout, too-large, unavailable. */
-export type Scrape = (address: ScrapeAddress, signal: AbortSignal) => Promise<Result<string>>;
+/** A Buffer keeps the body off the heap until it is parsed. Errors: timeout, too-large, unavailable. */
+export type Scrape = (
+  address: ScrapeAddress,
+  signal: AbortSignal,
+) => Promise<Result<Buffer | string>>;

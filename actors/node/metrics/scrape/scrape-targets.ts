@@ -6,10 +6,14 @@ import { uidOfNamespace } from '../../../objects/namespace-uid.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { labelsOf, NAMESPACE_UID } from '../../../series/labels.ts';
 import { monitoredPorts, monitorsIn, portOfPod } from './monitors.ts';
-import type { WantedPort } from './monitors.ts';
-import type { ScrapeTarget } from './scrape-target.ts';
+import type { Monitors, WantedPort } from './monitors.ts';
+import { PATH_LIMIT } from './scrape-target.ts';
+import type { ScrapePlan, ScrapeTarget } from './scrape-target.ts';
 
 const ASKED = 'prometheus.io/';
+const POD_TARGETS_LIMIT = 50;
+/** How many monitors, pairs of a monitor and a Service, and endpoints are tried for one pod. */
+const POD_STEPS_LIMIT = 2_000;
 
 /** Where the ports of a pod answer on this machine. */
 export interface PodPlace {
@@ -48,26 +52,62 @@ function containerWith(pod: Stored<'Pod'>, port: number): string | undefined {
   return (declaring ?? (containers.length === 1 ? containers[0] : undefined))?.name;
 }
 
+/** By port, scheme and path. `report` is told what is left out. */
+function wantedPorts(
+  pod: Stored<'Pod'>,
+  monitors: Monitors,
+  view: Pick<ObjectView, 'list'>,
+  report: (why: string) => void,
+): ReadonlyMap<string, WantedPort> {
+  const ports = new Map<string, WantedPort>();
+  const add = (one: WantedPort): void => {
+    const key = `${one.port} ${one.isTls ? 'https' : 'http'} ${one.path}`;
+    if (!ports.has(key)) ports.set(key, one);
+  };
+  let steps = 0;
+  // What a monitor wants has more labels, so it counts if both want the same.
+  for (const one of monitoredPorts(pod, monitors, view)) {
+    if (++steps > POD_STEPS_LIMIT) {
+      report(`too many monitors and endpoints apply to it, the limit is ${POD_STEPS_LIMIT}`);
+      break;
+    }
+    if (one !== undefined) add(one);
+    if (ports.size > POD_TARGETS_LIMIT) break;
+  }
+  for (const one of annotatedPorts(pod)) {
+    if (one.path.length <= PATH_LIMIT) add(one);
+    else report(`its path is too long, the limit is ${PATH_LIMIT} characters`);
+  }
+  if (ports.size > POD_TARGETS_LIMIT) {
+    report(`it has too many targets, the limit is ${POD_TARGETS_LIMIT}`);
+  }
+  return new Map([...ports].slice(0, POD_TARGETS_LIMIT));
+}
+
 export function scrapeTargets(
   node: string,
   view: Pick<ObjectView, 'get' | 'kinds' | 'list' | 'podsOnNode'>,
   placeOf: (podUid: string) => PodPlace | undefined,
-): readonly ScrapeTarget[] {
+): ScrapePlan {
   const monitors = monitorsIn(view);
-  const targets = new Map<string, ScrapeTarget>();
+  const targets: ScrapeTarget[] = [];
+  const problems = [...monitors.problems];
   for (const pod of view.podsOnNode(node)) {
     const { uid = '', name = '', namespace = '' } = pod.metadata ?? {};
-    // What a monitor wants has more labels, so it counts if both want the same.
-    const wanted = [...monitoredPorts(pod, monitors, view), ...annotatedPorts(pod)];
-    const place = wanted.length === 0 ? undefined : placeOf(uid);
+    const wanted = wantedPorts(pod, monitors, view, (why) =>
+      problems.push({
+        namespace,
+        sentence: `pod ${namespace}/${name} is not fully scraped: ${why}`,
+      }),
+    );
+    const place = wanted.size === 0 ? undefined : placeOf(uid);
     if (place === undefined) continue;
-    for (const { port, path, isTls, labels } of wanted) {
-      const key = `${uid} ${port} ${isTls ? 'https' : 'http'} ${path}`;
+    for (const [key, { port, path, isTls, labels }] of wanted) {
       const served = place.portFor(port);
-      if (served === undefined || targets.has(key)) continue;
+      if (served === undefined) continue;
       const container = containerWith(pod, port);
-      targets.set(key, {
-        key,
+      targets.push({
+        key: `${uid} ${key}`,
         name: `${namespace}/${name}:${port}`,
         labels: labelsOf(
           Object.entries({
@@ -89,5 +129,5 @@ export function scrapeTargets(
       });
     }
   }
-  return [...targets.values()];
+  return { targets, problems };
 }

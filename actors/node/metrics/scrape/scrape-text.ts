@@ -65,13 +65,16 @@ export interface Exported extends Reading {
   readonly samples: number;
 }
 
-/** Errors: invalid, with the line; too-large, if there are more than `samplesLimit` samples. */
-export function readExported(
+/** So many characters are parsed without a pause: at most a few milliseconds. */
+const SLICE_LENGTH = 128 * 1024;
+
+/** Yields where the caller may pause. Errors: invalid, with the line; too-large, with more than `samplesLimit` samples. */
+export function* readExported(
   text: string,
   table: SeriesTable,
   textOf: (series: number) => string,
   samplesLimit: number,
-): Result<Exported> {
+): Generator<void, Result<Exported>> {
   const { series, places } = table;
   const known = new Float64Array(series.length).fill(NO_VALUE);
   const added = new Map<string, number>();
@@ -82,7 +85,12 @@ export function readExported(
   };
   const tooMany = (): Result<never> =>
     failed(new SkeinError('too-large', `it exports more than ${samplesLimit} samples`));
+  let sliceEnds = SLICE_LENGTH;
   for (let at = 0; at < text.length;) {
+    if (at > sliceEnds) {
+      yield;
+      sliceEnds = at + SLICE_LENGTH;
+    }
     line++;
     const next = expected < series.length ? textOf(series[expected]!) : undefined;
     // This comparison is several times as fast as `startsWith`.
@@ -126,7 +134,7 @@ export function readExported(
     }
     const problem =
       said.length > SERIES_TEXT_LIMIT
-        ? 'it is too long'
+        ? `it is too long, the limit is ${SERIES_TEXT_LIMIT} characters`
         : !added.has(said) && readSeriesText(said) === undefined
           ? 'its name or labels are malformed'
           : undefined;
@@ -142,14 +150,20 @@ export function readExported(
 }
 
 const TYPES: readonly string[] = ['counter', 'gauge', 'histogram', 'summary'];
+/** For a help text, and for the name that it describes. */
 const HELP_LIMIT = 1_024;
+/** Further comments are ignored. */
+const COMMENTS_LIMIT = 15_000;
 
 /** What the comments say of each metric. */
 export function readDescriptions(text: string): readonly MetricDescription[] {
   const known = new Map<string, MetricDescription>();
+  let comments = 0;
   for (const [, word, name = '', rest = ''] of text.matchAll(
     /^#[ \t]+(HELP|TYPE|UNIT)[ \t]+(\S+)[ \t]*(.*)$/gm,
   )) {
+    if (++comments > COMMENTS_LIMIT) break;
+    if (name.length > HELP_LIMIT) continue;
     const before = known.get(name) ?? { name: apart(name), type: 'unknown', help: '', unit: '' };
     const said = apart(rest.trim().slice(0, HELP_LIMIT));
     const type = (TYPES.includes(said) ? said : 'unknown') as MetricDescription['type'];

@@ -7,6 +7,7 @@
 
 import { NO_VALUE } from '../../../series/leaf.ts';
 import type { Labels } from '../../../series/labels.ts';
+import { leadingName } from './series-text.ts';
 import { createValueColumns } from './value-columns.ts';
 import type { ValueColumns } from './value-columns.ts';
 
@@ -20,6 +21,8 @@ export interface SeriesTable {
   readonly series: number[];
   /** Where in `series` the series with this text is. */
   readonly places: Map<string, number>;
+  /** The `weightOf` all its series, including those that have ended, and of a long key. */
+  weight: number;
 }
 
 export interface SeriesHead {
@@ -44,6 +47,9 @@ export interface Reading {
   readonly added: readonly string[];
 }
 
+/** A longer series counts as more than one. */
+const USUAL_LETTERS = 512;
+
 export const createSeriesHead = (): SeriesHead => ({
   times: [],
   tables: [],
@@ -63,42 +69,50 @@ export function openTable(
 ): SeriesTable {
   const at = head.tableAt.get(key);
   if (at !== undefined) return head.tables[at]!;
-  const table: SeriesTable = { key, labels, isOwn, series: [], places: new Map() };
+  const weight = Math.floor(key.length / USUAL_LETTERS);
+  const table: SeriesTable = { key, labels, isOwn, series: [], places: new Map(), weight };
   head.tableAt.set(key, head.tables.length);
   head.tables.push(table);
   return table;
 }
+
+/** Queries must parse all labels of a series whose name does not stand first, without a pause. */
+const NAME_LAST_FACTOR = 16;
+
+/** How many series this one counts as. */
+export const weightOf = (text: string): number =>
+  Math.max(
+    1,
+    (text.length * (leadingName(text) === undefined ? NAME_LAST_FACTOR : 1)) / USUAL_LETTERS,
+  );
 
 export function addSeries(head: SeriesHead, table: SeriesTable, text: string): void {
   table.places.set(text, table.series.length);
   table.series.push(head.columns.add());
   head.texts.push(text);
   head.letters += text.length;
+  table.weight += weightOf(text);
   head.tableOf.push(head.tableAt.get(table.key)!);
   head.firstRows.push(head.times.length);
 }
 
-/** Series with so many letters, on average, reach the limit by their number; longer ones earlier. */
-const USUAL_LETTERS = 512;
-
 export interface LaidOut {
   /** A value for each series of the head. */
   readonly row: Float64Array;
-  /** How many new series there was no room for. */
+  /** How many of this peer's own new series there was no room for. */
   readonly refused: number;
 }
 
 /**
- * Makes a row of what all targets said, and places for new series, as long as there are fewer than `limit`. Our own get as
- * much room again, so that a pod that says something new each time does not take it.
+ * Makes a row of what all targets said, and adds the new series. This peer's own are added while the head has fewer than
+ * `ownLimit` series. Those of pods are limited beforehand, by `series-quota.ts`.
  */
-export function layOut(head: SeriesHead, readings: readonly Reading[], limit: number): LaidOut {
+export function layOut(head: SeriesHead, readings: readonly Reading[], ownLimit: number): LaidOut {
   let refused = 0;
   for (const { table, added } of readings) {
-    const room = table.isOwn ? 2 * limit : limit;
     for (const text of added) {
-      const isFull = head.texts.length >= room || head.letters >= room * USUAL_LETTERS;
-      if (isFull) refused++;
+      const isFull = head.texts.length >= ownLimit || head.letters >= ownLimit * USUAL_LETTERS;
+      if (table.isOwn && isFull) refused++;
       else addSeries(head, table, text);
     }
   }

@@ -27,7 +27,8 @@ const HEAD_MS = 2 * 3_600_000;
 const HEAD_LIMIT_BYTES = 16 * 1024 * 1024;
 /** A clock that was set back by less is waited for. */
 const BACK_MS = 60_000;
-const SERIES_LIMIT = 50_000;
+/** This peer's own series are added until the head has so many, which is twice what pods may use. */
+const OWN_SERIES_LIMIT = 100_000;
 /** After so many rows, the journal surely lasts. */
 const SYNC_ROWS = 10;
 
@@ -43,8 +44,15 @@ export interface SeriesStore {
   readonly head: () => SeriesHead;
   /** The head that has the newest row. */
   readonly newest: () => SeriesHead;
-  /** Resolves with the number of new series for which there was no room. */
-  readonly add: (atMs: number, readings: readonly Reading[]) => Promise<number>;
+  /**
+   * Resolves with the number of this peer's own new series for which there was no room. With `isCrowded`, a new head
+   * begins after this row, without the series that have ended.
+   */
+  readonly add: (
+    atMs: number,
+    readings: readonly Reading[],
+    isCrowded?: boolean,
+  ) => Promise<number>;
   /** All that can be asked now. Oldest first, outlines before all others. */
   readonly parts: () => readonly SeriesPart[];
   /** Why the disk does not take what is read; undefined while it does. */
@@ -202,20 +210,20 @@ export async function openSeriesStore(options: SeriesStoreOptions): Promise<Seri
   return {
     head: () => head,
     newest: () => sealed ?? head,
-    add: async (atMs, readings) => {
+    add: async (atMs, readings, isCrowded = false) => {
       const backMs = (head.times.at(-1) ?? -Infinity) - atMs;
       if (backMs >= 0) {
         // Times in a head must rise.
         if (backMs >= BACK_MS) await seal();
         return 0;
       }
-      const { row, refused } = layOut(head, readings, SERIES_LIMIT);
+      const { row, refused } = layOut(head, readings, OWN_SERIES_LIMIT);
       const record = journalRecord(head, journal.told, atMs, row);
       appendRow(head, atMs, row);
       sealed = undefined;
       await write(record);
       await sealWaiting();
-      if (isDue(atMs)) await seal();
+      if (isCrowded || isDue(atMs)) await seal();
       return refused;
     },
     parts: () => [

@@ -45,13 +45,18 @@ export function readSeriesText(text: string): readonly Pair[] | undefined {
   return pairs.some(([label]) => label === METRIC_NAME) ? pairs : undefined;
 }
 
-/** Quick for names that need no quotes. */
-export function metricNameOf(text: string): string {
+/** The work to read the labels of a series, as a `QueryBudget` counts it. */
+export const parseWork = (text: string): number => 300 + 2 * text.length;
+
+/** The name of the metric if it stands first, as it does in practice: `sent{...}` or `{"sent.total",...}`. */
+export function leadingName(text: string): string | undefined {
   const end = text.indexOf('{');
   const name = (end === -1 ? text : text.slice(0, end)).trim();
-  if (name !== '') return name;
-  return readSeriesText(text)?.find(([label]) => label === METRIC_NAME)?.[1] ?? '';
+  return name !== '' ? name : /^\{"([^"\\]*)"[,}]/.exec(text)?.[1];
 }
+
+export const metricNameOf = (text: string): string =>
+  leadingName(text) ?? readSeriesText(text)?.find(([label]) => label === METRIC_NAME)?.[1] ?? '';
 
 /** These say where a series comes from, and decide who may read it. */
 const OURS = ['namespace', NAMESPACE_UID, 'pod', 'container', 'node'];
@@ -66,7 +71,8 @@ export function labelsOfSeries(text: string, given: Labels, isOwn: boolean): Lab
   for (let at = 0; at < given.length; at += 2) ours.push([given[at]!, given[at + 1]!]);
   if (isOwn) return labelsOf([...ours, ...pairs]);
   const taken = new Set([...OURS, ...ours.map(([label]) => label)]);
-  const theirs = pairs.map(([label, value]): Pair => {
+  // Of a repeated label the last counts. Otherwise each repetition would get a longer prefix.
+  const theirs = [...new Map(pairs)].map(([label, value]): Pair => {
     let free = label;
     while (taken.has(free)) free = `exported_${free}`;
     if (free !== label) taken.add(free);

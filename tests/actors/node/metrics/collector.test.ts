@@ -3,19 +3,25 @@
 import assert from 'node:assert/strict';
 import { createCollector } from '../../../../actors/node/metrics/collector.ts';
 import type { ScrapeTarget } from '../../../../actors/node/metrics/scrape/scrape-target.ts';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, wait } from '../../../../runtime/index.ts';
+import type { Clock, Result } from '../../../../runtime/index.ts';
 import { createStoreFixture, PERIOD_MS } from './store-fixture.ts';
+
+/** `bank.db` is the pod `db` of the namespace `bank`. The default namespace is `shop`. */
+const namespaceOf = (name: string): string => (name.includes('.') ? name.split('.')[0]! : 'shop');
+
+const exported = (count: number, metric = 'sent'): Result<string> =>
+  ok(Array.from({ length: count }, (_, at) => `${metric}{n="${at}"} 1`).join('\n'));
 
 const target = (name: string): ScrapeTarget => ({
   key: name,
-  name: `shop/${name}:80`,
-  labels: ['namespace', 'shop', 'pod', name],
+  name: `${namespaceOf(name)}/${name}:80`,
+  labels: ['namespace', namespaceOf(name), 'pod', name],
   address: { host: name, port: 80, path: '/metrics', isTls: false },
 });
 
 async function world(
-  answers: Readonly<Record<string, () => Result<string>>>,
+  answers: Readonly<Record<string, (clock: Clock) => Result<string> | Promise<Result<string>>>>,
   targets = async (): Promise<readonly ScrapeTarget[]> => Object.keys(answers).map(target),
 ) {
   const { open, ask, run, clock } = createStoreFixture();
@@ -26,8 +32,8 @@ async function world(
     readOwn: async () => [
       { key: 'own', labels: ['pod', 'own'], text: '# TYPE load gauge\nload 1\n' },
     ],
-    targets,
-    scrape: async ({ host }) => answers[host]!(),
+    targets: async () => ({ targets: await targets(), problems: [] }),
+    scrape: async ({ host }) => answers[host]!(clock),
     clock: { ...clock, wallMs: () => nowMs },
   });
   return {
@@ -99,13 +105,51 @@ describe('a turn of collecting', () => {
     assert.match(collector.troubles().join(), /^pod shop\/web:80 .*more than 10002? samples/);
   });
 
-  it('keeps 50,000 series, and says how many there was no room for', async () => {
-    const pods = Array.from({ length: 6 }, (_, pod) => {
-      const lines = Array.from({ length: 9_000 }, (_, at) => `sent{n="${at}"} ${pod}`);
-      return [`pod-${pod}`, () => ok(lines.join('\n'))] as const;
-    });
-    const { collector, turn } = await world(Object.fromEntries(pods));
+  it('gives a namespace its share of a full peer, and names who uses the series', async () => {
+    const answers: Record<string, () => Result<string>> = {};
+    for (let pod = 0; pod < 6; pod++) answers[`big.p${pod}`] = () => exported(9_000);
+    const { collector, turn, newest } = await world(answers);
     await turn();
-    assert.match(collector.troubles().join(), /too many series: 4013 new ones are not kept/);
+    answers['small'] = () => exported(1, 'orders');
+    await turn();
+    assert.deepEqual(await newest('orders'), { small: 1 });
+    assert.equal(Object.keys(await newest('up')).length, 7);
+    assert.deepEqual(collector.troubles(), [
+      'pods use 50000 of 50000 series, most in the namespaces big (49997), shop (3)',
+      'namespace big has used its share of the 50000 series, counting those that ended recently: 4015 series are not kept',
+    ]);
+  });
+
+  it('scrapes other namespaces while the targets of one are slow, and records `up` for all', async () => {
+    const slow = async (clock: Clock): Promise<Result<string>> => {
+      await wait(clock, 9_000);
+      return ok('slow 1');
+    };
+    const quick = async (clock: Clock): Promise<Result<string>> => {
+      await wait(clock, 10);
+      return ok('quick 1');
+    };
+    const { turn, newest, collector } = await world(
+      Object.fromEntries([
+        ...Array.from({ length: 40 }, (_, at) => [`slow.p${at}`, slow] as const),
+        ...Array.from({ length: 40 }, (_, at) => [`p${at}`, quick] as const),
+      ]),
+    );
+    await turn();
+    assert.equal(Object.keys(await newest('quick')).length, 40);
+    assert.equal(Object.keys(await newest('up')).length, 80);
+    await turn();
+    assert.match(collector.troubles()[0]!, /^pod slow\/.* used up the 15 s/);
+  });
+
+  it('reports every namespace, in sentences that a machine survey accepts', async () => {
+    const broken = (): Result<string> => ok('\u0001'.repeat(100));
+    const names = [...Array.from({ length: 30 }, (_, at) => `noisy.p${at}`), 'web'];
+    const { turn, collector } = await world(Object.fromEntries(names.map((one) => [one, broken])));
+    await turn();
+    const sentences = collector.troubles();
+    assert.equal(sentences.length, 16);
+    assert.ok(sentences.every(({ length }) => length <= 512));
+    assert.ok(sentences.some((one) => one.startsWith('pod shop/web')));
   });
 });

@@ -20,6 +20,13 @@ export interface Told {
   readonly text: string;
 }
 
+export function withoutPauses<T>(slices: Generator<void, T>): T {
+  for (;;) {
+    const next = slices.next();
+    if (next.done === true) return next.value;
+  }
+}
+
 export function createStoreFixture(seed = 1) {
   const time = createVirtualTime();
   const { clock } = time;
@@ -38,7 +45,9 @@ export function createStoreFixture(seed = 1) {
     const head = store.head();
     const readings = targets.map(({ key = 'web', isOwn = false, text }) => {
       const table = openTable(head, key, ['pod', key], isOwn);
-      const read = readExported(text, table, (series) => head.texts[series]!, Infinity);
+      const read = withoutPauses(
+        readExported(text, table, (series) => head.texts[series]!, Infinity),
+      );
       if (!read.ok) throw read.error;
       return read.value;
     });

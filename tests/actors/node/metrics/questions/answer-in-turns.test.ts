@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { answerInTurns } from '../../../../../actors/node/metrics/questions/answer-in-turns.ts';
 import { answerLeaf } from '../../../../../actors/series/leaf-answer.ts';
 import type { Leaf } from '../../../../../actors/series/leaf.ts';
-import { createSystemClock } from '../../../../../runtime/index.ts';
+import { QueryBudget } from '../../../../../actors/series/query-budget.ts';
 import { series } from '../../../series/memory-source.ts';
 
 describe('the answer of a leaf in turns', () => {
@@ -18,15 +18,8 @@ describe('the answer of a leaf in turns', () => {
     ['last_over_time', []],
   ] as const) {
     it(`is that of ${apply}, with pauses`, async () => {
-      const clock = createSystemClock();
       let pauses = 0;
-      const counting: typeof clock = {
-        ...clock,
-        setTimer: (ms, run) => {
-          pauses++;
-          return clock.setTimer(ms, run);
-        },
-      };
+      const counting = new QueryBudget({ rest: () => void pauses++ });
       const leaf: Leaf = { matchers: [], apply, rangeMs: 60_000_000, numbers };
       const answers = await answerInTurns(leaf, steps, stored, counting);
       assert.deepEqual(answers, answerLeaf(leaf, steps, stored));

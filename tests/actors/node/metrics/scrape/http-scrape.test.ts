@@ -23,7 +23,7 @@ describe('a scrape by HTTP', () => {
     const { port } = server.address() as AddressInfo;
     const address = { host: '127.0.0.1', port, path: '/metrics?x=y', isTls: false };
     const answer = await scrapeByHttp(address, new AbortController().signal);
-    return answer.ok ? answer.value : answer.error.message;
+    return answer.ok ? answer.value.toString() : answer.error.message;
   };
 
   it('gives what the pod says, and tells it nothing of us', async () => {

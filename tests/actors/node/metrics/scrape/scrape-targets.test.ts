@@ -13,7 +13,7 @@ const pod = (annotations: Record<string, string>, ports: readonly object[] = [])
   spec: { nodeName: 'one', containers: [{ name: 'log' }, { name: 'main', ports }] },
 });
 
-function targets(objects: Objects, place: Partial<PodPlace> = {}) {
+function plan(objects: Objects, place: Partial<PodPlace> = {}) {
   const view = {
     kinds: () => ({ stored: (kind: string) => objects[kind] }),
     get: () => ({ metadata: { uid: 'uid-of-shop' } }),
@@ -21,7 +21,11 @@ function targets(objects: Objects, place: Partial<PodPlace> = {}) {
     podsOnNode: () => objects['Pod'] ?? [],
   } as unknown as Parameters<typeof scrapeTargets>[1];
   const placed = { address: '10.0.0.7', portFor: (port: number) => port, ...place };
-  return scrapeTargets('one', view, () => placed).map(({ labels, address, name }) => {
+  return scrapeTargets('one', view, () => placed);
+}
+
+function targets(objects: Objects, place: Partial<PodPlace> = {}) {
+  return plan(objects, place).targets.map(({ labels, address, name }) => {
     const { host, port, path, isTls } = address;
     return {
       name,
@@ -103,5 +107,43 @@ describe('targets of scrapes', () => {
       ['http://10.0.0.7:80/metrics?a=b', 'shop/pods'],
       ['http://10.0.0.7:80/m', 'front'],
     ]);
+  });
+
+  const monitored = (...specs: readonly object[]) =>
+    plan({
+      Pod: [pod({})],
+      'podmonitors.monitoring.coreos.com': specs.map((spec, at) => ({
+        metadata: { name: `m${at}`, namespace: 'shop' },
+        spec: { selector: {}, ...spec },
+      })),
+    });
+  const endpoints = (count: number, path = '/') => ({
+    podMetricsEndpoints: Array.from({ length: count }, (_, at) => ({ portNumber: at + 1, path })),
+  });
+
+  it('are found although another monitor is malformed or too large, which is reported', () => {
+    for (const [spec, why] of [
+      [{ podMetricsEndpoints: 7 }, /not a list/],
+      [{ podMetricsEndpoints: [null] }, /invalid form/],
+      [{ podMetricsEndpoints: [{ port: '80', params: { a: 'b' } }] }, /invalid params.a/],
+      [{ podMetricsEndpoints: [{ port: '80', path: 7 }] }, /invalid path/],
+      [{ selector: { matchExpressions: [{ key: {}, operator: 'Exists' }] } }, /selector/],
+      [endpoints(1_001), /limit is 1000/],
+      [endpoints(1, '/'.repeat(4_097)), /limit is 4096/],
+    ] as const) {
+      const { targets: found, problems } = monitored(spec, endpoints(1, '/'.repeat(4_096)));
+      assert.equal(found.length, 1);
+      assert.match(problems[0]!.sentence, /^PodMonitor shop\/m0 is ignored: /);
+      assert.match(problems[0]!.sentence, why);
+    }
+  });
+
+  it('are limited for each pod', () => {
+    assert.deepEqual(monitored(endpoints(50)).problems, []);
+    const { targets: found, problems } = monitored(endpoints(51));
+    assert.equal(found.length, 50);
+    assert.match(problems[0]!.sentence, /shop\/web-0 .* limit is 50/);
+    const many = monitored(...Array.from({ length: 1_001 }, () => endpoints(1)));
+    assert.match(many.problems[0]!.sentence, /limit is 2000/);
   });
 });

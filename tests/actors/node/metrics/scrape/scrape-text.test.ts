@@ -12,12 +12,13 @@ import {
   openTable,
 } from '../../../../../actors/node/metrics/store/series-head.ts';
 import { NO_VALUE } from '../../../../../actors/series/leaf.ts';
+import { withoutPauses } from '../store-fixture.ts';
 
 function target(limit = 100, isOwn = false) {
   const head = createSeriesHead();
   const table = openTable(head, 'web', [], isOwn);
   return (text: string): Record<string, number> | string => {
-    const read = readExported(text, table, (series) => head.texts[series]!, limit);
+    const read = withoutPauses(readExported(text, table, (series) => head.texts[series]!, limit));
     if (!read.ok) return read.error.message;
     const { row } = layOut(head, [read.value], 1_000);
     appendRow(head, head.times.length, row);

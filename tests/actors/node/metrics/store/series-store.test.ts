@@ -39,7 +39,7 @@ describe('the store of series', () => {
     const { open, add, run } = createStoreFixture();
     const store = await open();
     const text = Array.from({ length: 50_001 }, (_, at) => `sent{n="${at}"} 1`).join('\n');
-    assert.equal(await run(add(store, START_MS, { text })), 1);
+    assert.equal(await run(add(store, START_MS, { text })), 0);
     const own = { key: 'own', isOwn: true, text: 'load 1' };
     assert.equal(await run(add(store, START_MS + PERIOD_MS, own)), 0);
   });

@@ -1,0 +1,167 @@
+// Divides the series of a peer between namespaces by max-min fairness. Pure.
+//
+// A namespace may use all idle capacity. When others need their share, it first gets no new series, and then its newest
+// ones are no longer recorded. Series that have ended stay in the head for a while: they count against new series, and
+// never displace live ones.
+
+import { labelValue } from '../../series/labels.ts';
+import { NO_VALUE } from '../../series/leaf.ts';
+import { weightOf } from './store/series-head.ts';
+import type { Reading, SeriesHead, SeriesTable } from './store/series-head.ts';
+
+export const POD_SERIES_LIMIT = 50_000;
+
+/** Every target keeps these, whatever its namespace uses. */
+const isHealth = (text: string): boolean => text === 'up' || text === 'scrape_duration_seconds';
+
+export interface NamespaceUsage {
+  readonly namespace: string;
+  /** Recorded in this scrape interval. */
+  readonly series: number;
+  /** Exported, and not recorded. */
+  readonly dropped: number;
+}
+
+export interface Allotment {
+  readonly readings: readonly Reading[];
+  /** The largest first. */
+  readonly usage: readonly NamespaceUsage[];
+  /** The head is far above the limit, and a new one would be much smaller. */
+  readonly isCrowded: boolean;
+}
+
+/** For one scrape interval. */
+export interface SeriesQuota {
+  /** Drops at once the new series that have no room, so that all readings together stay within the limit. */
+  readonly offer: (reading: Reading) => void;
+  readonly allot: () => Allotment;
+}
+
+interface Offered {
+  readonly table: SeriesTable;
+  readonly known: Float64Array;
+  added: readonly (readonly [text: string, value: number])[];
+}
+
+interface Account {
+  /** The weight of its series in the head, and of the new ones in `offered`. */
+  weight: number;
+  dropped: number;
+  readonly offered: Offered[];
+}
+
+/** The most that any one may use so that all fit into `capacity`. Infinite if all demands fit. */
+export function fairShare(demands: readonly number[], capacity: number): number {
+  let left = capacity;
+  for (const [at, demand] of demands.toSorted((a, b) => a - b).entries()) {
+    const share = left / (demands.length - at);
+    if (demand > share) return share;
+    left -= demand;
+  }
+  return Infinity;
+}
+
+/** Drops new series, the last offered first. */
+function refuseNew(account: Account, share: number): void {
+  for (const offered of account.offered.toReversed()) {
+    if (account.weight <= share) return;
+    const kept = offered.added.toReversed().filter(([text]) => {
+      if (account.weight <= share || isHealth(text)) return true;
+      account.weight -= weightOf(text);
+      account.dropped++;
+      return false;
+    });
+    offered.added = kept.reverse();
+  }
+}
+
+/** Visits the series that the namespace exports and that the head has, oldest target first. */
+function forEachLive(
+  head: SeriesHead,
+  { offered }: Account,
+  visit: (text: string, values: Float64Array, place: number) => void,
+): void {
+  const age = ({ table }: Offered): number => head.tableAt.get(table.key)!;
+  for (const { table, known } of offered.toSorted((a, b) => age(a) - age(b))) {
+    for (let place = 0; place < known.length; place++) {
+      if (known[place] !== NO_VALUE) visit(head.texts[table.series[place]!]!, known, place);
+    }
+  }
+}
+
+/** The weight that the namespace would record, and the part of it that is not dropped any more. */
+function demandOf(head: SeriesHead, account: Account): { total: number; fixed: number } {
+  let [fixed, others] = [0, 0];
+  for (const { added } of account.offered) for (const [text] of added) fixed += weightOf(text);
+  forEachLive(head, account, (text) => {
+    if (isHealth(text)) fixed++;
+    else others += weightOf(text);
+  });
+  return { total: fixed + others, fixed };
+}
+
+/** Stops recording the newest series beyond `room`. */
+function dropLive(head: SeriesHead, account: Account, room: number): void {
+  let left = room;
+  forEachLive(head, account, (text, values, place) => {
+    if (isHealth(text) || (left -= weightOf(text)) >= 0) return;
+    values[place] = NO_VALUE;
+    account.dropped++;
+  });
+}
+
+function readingOf({ table, known, added }: Offered): Reading {
+  const values = new Float64Array(known.length + added.length);
+  values.set(known);
+  for (const [at, [, value]] of added.entries()) values[known.length + at] = value;
+  return { table, values, added: added.map(([text]) => text) };
+}
+
+export function createSeriesQuota(head: SeriesHead, limit = POD_SERIES_LIMIT): SeriesQuota {
+  const accounts = new Map<string, Account>();
+  const accountOf = ({ labels }: SeriesTable): Account => {
+    const namespace = labelValue(labels, 'namespace');
+    const account = accounts.get(namespace) ?? { weight: 0, dropped: 0, offered: [] };
+    accounts.set(namespace, account);
+    return account;
+  };
+  for (const table of head.tables) if (!table.isOwn) accountOf(table).weight += table.weight;
+  const weights = (): number[] => [...accounts.values()].map(({ weight }) => weight);
+  const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
+
+  return {
+    offer: ({ table, values, added }) => {
+      const account = accountOf(table);
+      const firstNew = values.length - added.length;
+      account.offered.push({
+        table,
+        known: values.slice(0, firstNew),
+        added: added.map((text, at) => [text, values[firstNew + at]!]),
+      });
+      if (added.length === 0) return;
+      account.weight += sum(added.map(weightOf));
+      const share = fairShare(weights(), limit);
+      for (const one of accounts.values()) refuseNew(one, share);
+    },
+    allot: () => {
+      const all = [...accounts].map(([namespace, account]) => ({
+        namespace,
+        account,
+        ...demandOf(head, account),
+      }));
+      const demands = all.map(({ total }) => total);
+      const share = fairShare(demands, limit);
+      const usage = all.map(({ namespace, account, total, fixed }): NamespaceUsage => {
+        if (total > share) dropLive(head, account, share - fixed);
+        const series = Math.round(Math.max(fixed, Math.min(total, share)));
+        return { namespace, series, dropped: account.dropped };
+      });
+      const [stored, live] = [sum(weights()), sum(usage.map(({ series }) => series))];
+      return {
+        readings: all.flatMap(({ account }) => account.offered.map(readingOf)),
+        usage: usage.sort((a, b) => b.series - a.series),
+        isCrowded: stored > 1.5 * limit && stored - live > limit / 4,
+      };
+    },
+  };
+}

@@ -1,0 +1,52 @@
+// Estimates what a regular expression in RE2 syntax costs, before it is compiled: `a{1000}` has 1,000 instructions.
+
+/** For the `size` of all regular expressions in one request. */
+export const PATTERN_SIZE_LIMIT = 10_000;
+
+/** Compiling `\pL` copies a large table. */
+const UNICODE_CLASS_SIZE = 20;
+/** Compiling `(?i)[a-\x{ffff}]` folds each character of the range. */
+const FOLDED_RANGE_SIZE = 1_000;
+
+/** Flags, a quoted text, an escape, a class, a counted repetition, or one character. Closing brackets may be missing. */
+const TOKENS =
+  /\(\?[a-zA-Z-]*\)|\\Q.*?(?:\\E|$)|\\[pPx]\{[^}]*\}?|\\.|\[\^?\]?(?:\[:\^?\w+:\]|\\.|[^\]\\])*\]?|\{(\d+)(?:,(\d*))?\}|./gs;
+
+export interface PatternSize {
+  /** Matching takes up to so many steps for each character of the text. */
+  readonly instructions: number;
+  /** The instructions, and a surcharge for classes that are slow to compile. */
+  readonly size: number;
+}
+
+const countOf = (text: string, part: RegExp): number => text.match(part)?.length ?? 0;
+
+export function patternSize(pattern: string): PatternSize {
+  const isFolded = /\(\?[msU]*i/.test(pattern);
+  /** The instructions before each open group. */
+  const opened: number[] = [];
+  let instructions = 0;
+  /** Those of the item that a repetition would repeat. */
+  let last = 0;
+  let surcharge = countOf(pattern, /\\p/gi) * UNICODE_CLASS_SIZE;
+  for (const [token, least, most] of pattern.matchAll(TOKENS)) {
+    if (token.startsWith('(?') || token === '\\Q\\E') continue;
+    if (least !== undefined) {
+      const times = Math.min(PATTERN_SIZE_LIMIT, Math.max(1, Number(least), Number(most ?? 0)));
+      // Each optional repetition needs a branch.
+      const repeated = times * (most === undefined ? last : last + 1);
+      instructions += repeated - last;
+      last = repeated;
+    } else if (token === '(') opened.push(instructions++);
+    else if (token === ')') last = ++instructions - (opened.pop() ?? 0);
+    else if ('*+?'.includes(token)) [instructions, last] = [instructions + 1, last + 1];
+    else [instructions, last] = [instructions + (token.startsWith('\\Q') ? token.length : 1), 1];
+    if (isFolded && token.startsWith('[') && /\\x|[^ -~]/.test(token)) {
+      surcharge += countOf(token, /-/g) * FOLDED_RANGE_SIZE;
+    }
+    if (instructions > PATTERN_SIZE_LIMIT) break;
+  }
+  return { instructions, size: instructions + surcharge };
+}
+
+export const PATTERNS_TOO_LARGE = `the regular expressions are too large, the limit is ${PATTERN_SIZE_LIMIT} instructions together: shorten them, or repeat less with {n}`;
