@@ -83,7 +83,13 @@ export async function surveyLogs(
   // A directory that cannot be read is told elsewhere.
   const losses = await logs?.losses().catch(() => undefined);
   if (losses === undefined) return {};
-  const { logs: count, deletedAgeMs } = losses;
+  const { logs: count, deletedAgeMs, largest } = losses;
   if (count === 0 && deletedAgeMs === undefined) return {};
-  return { logLosses: { logs: count, ...(deletedAgeMs !== undefined && { deletedAgeMs }) } };
+  return {
+    logLosses: {
+      logs: count,
+      ...(deletedAgeMs !== undefined && { deletedAgeMs }),
+      ...(largest && { largest: [...largest] }),
+    },
+  };
 }

@@ -74,6 +74,11 @@ export const machineSchema = z.object({
       logs: count,
       /** How old the newest lines were that had to make room within the last day. */
       deletedAgeMs: z.number().nonnegative().optional(),
+      /** The namespaces that took most of the archive then. */
+      largest: z
+        .array(z.object({ namespace: z.string().max(253), bytes: z.number() }))
+        .max(8)
+        .optional(),
     })
     .optional(),
   /** What is missing in the metrics of this machine and its pods. */

@@ -7,13 +7,15 @@ import { asSkeinError, failed, ok, SkeinError } from '../../../runtime/index.ts'
 import type { Result } from '../../../runtime/index.ts';
 import { onePiece } from '../../objects/images/engine-content.ts';
 import type { OpenBlob } from '../../objects/images/engine-content.ts';
-import { MANIFEST_TYPES, readManifest } from './manifest.ts';
+import { MANIFEST_TYPES, readBody, readManifest } from './manifest.ts';
 import type { Registries, RegistryPlace } from './registry.ts';
 
 /** Whoever does not answer by then is away. */
 const ANSWER_LIMIT_MS = 8_000;
 /** A server that sends nothing for so long has hung up. */
 const SILENCE_LIMIT_MS = 30_000;
+/** For the response that contains a token. */
+const TOKEN_LIMIT_BYTES = 256 * 1024;
 const HUB = 'https://registry-1.docker.io';
 /** The range begins where the blob ends, or later. */
 const NOTHING_FOLLOWS = 416;
@@ -173,7 +175,7 @@ async function authorize(
     `Basic ${Buffer.from(`${credentials.username}:${credentials.password}`).toString('base64')}`;
   if (/^basic/i.test(challenge)) return basic;
   const fields = new Map(
-    [...challenge.matchAll(/(\w+)="([^"]*)"/g)].map(([, key, value]) => [key!, value!]),
+    [...challenge.matchAll(/\b(\w+)="([^"]*)"/g)].map(([, key, value]) => [key!, value!]),
   );
   const realm = fields.get('realm');
   if (!/^bearer/i.test(challenge) || realm === undefined) return undefined;
@@ -183,16 +185,17 @@ async function authorize(
   const service = fields.get('service');
   if (service !== undefined) url.searchParams.set('service', service);
   url.searchParams.set('scope', fields.get('scope') ?? `repository:${repository}:pull`);
-  const { response } = await send(
+  const answered = await send(
     url.toString(),
     'GET',
     basic === undefined ? {} : { authorization: basic },
   );
-  if (!response.ok) {
-    await response.body?.cancel();
+  if (!answered.response.ok) {
+    await answered.response.body?.cancel();
     return undefined;
   }
-  const told = (await response.json()) as {
+  const body = await readBody(bodyOf(answered), 'a token response', TOKEN_LIMIT_BYTES);
+  const told = JSON.parse(new TextDecoder().decode(body)) as {
     readonly token?: string;
     readonly access_token?: string;
   };

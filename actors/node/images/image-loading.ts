@@ -1,11 +1,14 @@
 // Takes the blobs of an image that somebody brings, piece by piece, and says when it is whole.
 
-import { failed, ok, SkeinError } from '../../../runtime/index.ts';
+import { asSkeinError, failed, ok, SkeinError } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
 import type { LoadedImage } from '../../objects/images/loaded-images.ts';
 import type { KeptBlobs } from './kept-blobs.ts';
 import { MANIFEST_LIMIT_BYTES, partsOf, readManifest } from './manifest.ts';
 import type { Part } from './manifest.ts';
+
+/** In all manifests of an image together. Each costs a look at the disk. */
+const DESCRIPTORS_LIMIT = 20_000;
 
 export interface ImagePiece {
   readonly digest: string;
@@ -40,7 +43,7 @@ async function manifestOf(kept: KeptBlobs, digest: string): Promise<readonly Par
 
 /**
  * All blobs of an image that is here. Platforms whose manifest is missing are left out, as files mostly have one only.
- * Errors: invalid, which names what is missing.
+ * Errors: invalid, which names what is missing; too-large.
  */
 export async function blobsOf(
   kept: KeptBlobs,
@@ -48,11 +51,17 @@ export async function blobsOf(
 ): Promise<Result<LoadedImage['blobs']>> {
   const found = new Map<string, number>();
   const waiting = [root];
-  let images = 0;
+  let [images, descriptors] = [0, 0];
   for (let digest = waiting.pop(); digest !== undefined; digest = waiting.pop()) {
-    const parts = await manifestOf(kept, digest);
+    const parts = await manifestOf(kept, digest).catch(asSkeinError);
+    if (parts instanceof SkeinError) return failed(parts);
     if (parts === undefined) {
       return failed(new SkeinError('invalid', `the manifest ${digest} is not here: send it first`));
+    }
+    descriptors += parts.length;
+    if (descriptors > DESCRIPTORS_LIMIT) {
+      const why = `the manifests of ${root} name too many blobs, the limit is ${DESCRIPTORS_LIMIT}`;
+      return failed(new SkeinError('too-large', why));
     }
     found.set(digest, (await kept.size(digest))!);
     for (const part of parts) {

@@ -15,18 +15,41 @@ export const MANIFEST_TYPES: readonly string[] = [
 /** Registries refuse larger ones, too. */
 export const MANIFEST_LIMIT_BYTES = 8 << 20;
 
-/** Throws `too-large`. */
-export async function readManifest(bytes: AsyncIterable<Uint8Array>): Promise<Buffer> {
-  const pieces: Uint8Array[] = [];
+/** Objects, arrays and their items. Parsed, 8 MiB of empty objects would take over 100 MB. */
+const VALUES_LIMIT = 100_000;
+
+/** Reads a body of at most `limitBytes`. Throws `too-large`. */
+export async function readBody(
+  bytes: AsyncIterable<Uint8Array>,
+  what: string,
+  limitBytes: number,
+): Promise<Buffer> {
+  // One buffer that doubles: a list of pieces would grow with their number, and each may have one byte.
+  let body = Buffer.alloc(0);
   let length = 0;
   for await (const piece of bytes) {
-    length += piece.length;
-    if (length > MANIFEST_LIMIT_BYTES) {
-      throw new SkeinError('too-large', `a manifest of more than ${MANIFEST_LIMIT_BYTES} bytes`);
-    }
-    pieces.push(piece);
+    const end = length + piece.length;
+    if (end > limitBytes)
+      throw new SkeinError('too-large', `${what} of more than ${limitBytes} bytes`);
+    if (end > body.length) body = Buffer.concat([body], Math.min(2 * end, limitBytes));
+    body.set(piece, length);
+    length = end;
   }
-  return Buffer.concat(pieces);
+  return body.subarray(0, length);
+}
+
+/** Throws `too-large`, also for a manifest that would be too expensive to parse. */
+export async function readManifest(bytes: AsyncIterable<Uint8Array>): Promise<Buffer> {
+  const body = await readBody(bytes, 'a manifest', MANIFEST_LIMIT_BYTES);
+  let values = 0;
+  for (const sign of ',[{') {
+    for (let at = body.indexOf(sign); at !== -1; at = body.indexOf(sign, at + 1)) {
+      if (++values > VALUES_LIMIT) {
+        throw new SkeinError('too-large', `a manifest of more than ${VALUES_LIMIT} JSON values`);
+      }
+    }
+  }
+  return body;
 }
 
 /** Throws `invalid` for what is none. */
@@ -34,7 +57,10 @@ export function manifestType(text: string): string {
   const { mediaType, manifests } = JSON.parse(text) as Readonly<Record<string, unknown>>;
   if (typeof mediaType === 'string') {
     if (MANIFEST_TYPES.includes(mediaType)) return mediaType;
-    throw new SkeinError('invalid', `a manifest of type ${mediaType} is not known here`);
+    throw new SkeinError(
+      'invalid',
+      `a manifest of type ${mediaType.slice(0, 255)} is not known here`,
+    );
   }
   return Array.isArray(manifests) ? `${OCI}.index.v1+json` : `${OCI}.manifest.v1+json`;
 }
@@ -46,28 +72,27 @@ export interface Part {
 }
 
 const descriptor = z.object({ digest: z.string().refine(isDigest), size: z.number() });
+const descriptors = z.array(z.unknown()).default([]);
 const manifest = z.object({
-  manifests: z.array(descriptor).optional(),
-  config: descriptor.optional(),
-  layers: z.array(descriptor).optional(),
+  manifests: descriptors,
+  config: z.unknown().optional(),
+  layers: descriptors,
 });
 
 /** What a manifest names: manifests for platforms, or configuration and layers. Undefined for what is none. */
 export function partsOf(text: string): readonly Part[] | undefined {
-  let read: z.infer<typeof manifest>;
+  // One descriptor at a time, so that the first invalid one ends the work.
+  const partOf =
+    (isManifest: boolean) =>
+    (given: unknown): Part => {
+      const { digest, size } = descriptor.parse(given);
+      return { digest, sizeBytes: size, isManifest };
+    };
   try {
-    read = manifest.parse(JSON.parse(text));
+    const { manifests, config, layers } = manifest.parse(JSON.parse(text));
+    const blobs = config === undefined ? layers : [config, ...layers];
+    return [...manifests.map(partOf(true)), ...blobs.map(partOf(false))];
   } catch {
     return undefined;
   }
-  const { manifests = [], config, layers = [] } = read;
-  const partOf =
-    (isManifest: boolean) =>
-    ({ digest, size }: z.infer<typeof descriptor>): Part => ({
-      digest,
-      sizeBytes: size,
-      isManifest,
-    });
-  const blobs = config === undefined ? layers : [config, ...layers];
-  return [...manifests.map(partOf(true)), ...blobs.map(partOf(false))];
 }

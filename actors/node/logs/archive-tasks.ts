@@ -1,6 +1,7 @@
 // What a peer has its archivist do. Pure.
 
 import type { LiveLog } from './archive-places.ts';
+import type { NamespaceBytes } from './budget.ts';
 import type { LogQuestion } from './log-question.ts';
 
 /** Answered with lines, newest first, and an AnswerEnd. */
@@ -32,6 +33,8 @@ export interface PackReport {
   readonly deletedToMs?: number | undefined;
   /** The bytes that the archive takes now. */
   readonly bytes: number;
+  /** The namespaces that took most, if logs had to go for the budget. */
+  readonly largest?: readonly NamespaceBytes[];
   /** Why some files could not be packed. */
   readonly trouble?: string | undefined;
 }

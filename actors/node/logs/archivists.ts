@@ -19,6 +19,8 @@ const IDLE_MS = 60_000;
 const OPTIONS = '--max-old-space-size=256 --no-warnings';
 /** Tasks that wait for a program; further ones are refused. */
 const WAITING_LIMIT = 32;
+/** A search checks its deadline between blocks. A regular expression can take far longer for one block. */
+const OVERRUN_MS = 2_000;
 
 interface Program {
   readonly child: ChildProcessByStdio<Writable, Readable, null>;
@@ -96,12 +98,25 @@ export function createArchivists(limit: number, isInBackground: boolean): Archiv
       const program = await take();
       let isAnswered = false;
       let hasBegun = false;
+      let overrun: SkeinError | undefined;
+      const stopAfter = (limitMs: number): NodeJS.Timeout =>
+        setTimeout(() => {
+          overrun = new SkeinError(
+            'timeout',
+            `the search was stopped at its limit of ${limitMs / 1_000} s`,
+          );
+          program.child.kill('SIGKILL');
+        }, limitMs);
+      const timer = task.type === 'search' ? stopAfter(task.withinMs + OVERRUN_MS) : undefined;
       try {
         program.child.stdin.write(`${JSON.stringify(task)}\n`);
         for (;;) {
           const { done, value } = await program.answers.next();
+          clearTimeout(timer);
           if (done === true) {
-            throw new SkeinError('unavailable', 'the program that reads logs here has ended');
+            throw (
+              overrun ?? new SkeinError('unavailable', 'the program that reads logs here has ended')
+            );
           }
           if (isTaskEnd(value)) {
             isAnswered = true;
@@ -112,7 +127,8 @@ export function createArchivists(limit: number, isInBackground: boolean): Archiv
           yield value;
         }
       } finally {
-        if (isAnswered || !hasBegun) giveBack(program, isAnswered);
+        clearTimeout(timer);
+        if (isAnswered || !hasBegun) giveBack(program, isAnswered && overrun === undefined);
         else readOn(program).catch(() => giveBack(program, false));
       }
     },

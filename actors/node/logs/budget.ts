@@ -1,13 +1,24 @@
 // Decides which logs go when the archive is too large. Pure.
 //
-// The largest holder gives first, and of that the oldest: so a chatty workload cannot push out the history of others.
+// The largest namespace gives first, in it the largest workload, and of that the oldest file. So neither a chatty
+// workload nor a namespace with many workloads can push out the history of others.
 
 export interface HeldPiece {
   readonly path: string;
+  readonly namespace: string;
+  /** The workload. */
   readonly holder: string;
   readonly endedMs: number;
   readonly bytes: number;
 }
+
+export interface NamespaceBytes {
+  readonly namespace: string;
+  readonly bytes: number;
+}
+
+/** How many namespaces `skein doctor` names. */
+const NAMED_LIMIT = 3;
 
 /** Each search lists all files, and each packing too. Short-lived pods write many small ones. */
 const FILES_LIMIT = 50_000;
@@ -30,6 +41,37 @@ export function beyondBudget(
   return [...tooLarge, ...beyond(left, filesLimit, () => 1)];
 }
 
+/** The namespaces that take most of the disk, the largest first. */
+export function largestNamespaces(pieces: readonly HeldPiece[]): readonly NamespaceBytes[] {
+  const totals = new Map<string, number>();
+  for (const { namespace, bytes } of pieces)
+    totals.set(namespace, (totals.get(namespace) ?? 0) + bytes);
+  return [...totals]
+    .sort((a, b) => b[1] - a[1])
+    .slice(0, NAMED_LIMIT)
+    .map(([namespace, bytes]) => ({ namespace, bytes }));
+}
+
+/** Orders pieces so that the first is always from the group that is the largest then. Keeps the order within a group. */
+function largestFirst(
+  pieces: readonly HeldPiece[],
+  groupOf: (piece: HeldPiece) => string,
+  sizeOf: (piece: HeldPiece) => number,
+): readonly HeldPiece[] {
+  const sizes = new Map<string, number>();
+  return pieces
+    .toReversed()
+    .map((piece) => {
+      // The size of the group when this piece is its next one.
+      const size = (sizes.get(groupOf(piece)) ?? 0) + sizeOf(piece);
+      sizes.set(groupOf(piece), size);
+      return { piece, size };
+    })
+    .reverse()
+    .sort((a, b) => b.size - a.size)
+    .map(({ piece }) => piece);
+}
+
 function beyond(
   pieces: readonly HeldPiece[],
   most: number,
@@ -37,21 +79,13 @@ function beyond(
 ): readonly HeldPiece[] {
   let total = pieces.reduce((sum, piece) => sum + sizeOf(piece), 0);
   if (total <= most) return [];
-  const holders = new Map<string, { size: number; readonly newestFirst: HeldPiece[] }>();
-  for (const piece of [...pieces].sort((a, b) => b.endedMs - a.endedMs)) {
-    const held = holders.get(piece.holder) ?? { size: 0, newestFirst: [] };
-    held.size += sizeOf(piece);
-    held.newestFirst.push(piece);
-    holders.set(piece.holder, held);
-  }
-  const all = [...holders.values()];
+  const oldestFirst = pieces.toSorted((a, b) => a.endedMs - b.endedMs);
+  const byWorkload = largestFirst(oldestFirst, ({ holder }) => holder, sizeOf);
   const gone: HeldPiece[] = [];
-  while (total > most) {
-    const largest = all.reduce((a, b) => (b.size > a.size ? b : a));
-    const oldest = largest.newestFirst.pop()!;
-    largest.size -= sizeOf(oldest);
-    total -= sizeOf(oldest);
-    gone.push(oldest);
+  for (const piece of largestFirst(byWorkload, ({ namespace }) => namespace, sizeOf)) {
+    if (total <= most) break;
+    total -= sizeOf(piece);
+    gone.push(piece);
   }
   return gone;
 }

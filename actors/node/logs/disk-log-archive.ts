@@ -98,9 +98,14 @@ export function openDiskLogArchive(options: DiskLogArchiveOptions): LogArchive {
     for (const tell of watchers) tell();
   };
   /** When logs had to make room last, and when the newest of them were written. */
-  let deleted: { readonly atMs: number; readonly toMs: number } | undefined;
-  const noteDeleted = ({ deletedToMs: toMs }: Pick<ShrinkReport, 'deletedToMs'>): void => {
-    if (toMs !== undefined) deleted = { atMs: Date.now(), toMs };
+  let deleted:
+    | ({ readonly atMs: number; readonly toMs: number } & Pick<PackReport, 'largest'>)
+    | undefined;
+  const noteDeleted = ({
+    deletedToMs: toMs,
+    largest,
+  }: Pick<PackReport, 'deletedToMs' | 'largest'>): void => {
+    if (toMs !== undefined) deleted = { atMs: Date.now(), toMs, ...(largest && { largest }) };
   };
 
   return {
@@ -176,6 +181,7 @@ export function openDiskLogArchive(options: DiskLogArchiveOptions): LogArchive {
       return {
         logs: inbox === undefined ? 0 : notedLosses(places.inbox, nowMs - HOUR_MS),
         deletedAgeMs: isDayOld ? undefined : Math.max(0, deleted!.atMs - deleted!.toMs),
+        ...(!isDayOld && deleted?.largest && { largest: deleted.largest }),
       };
     },
     own: inbox && createDiskOwnLogs(directory),

@@ -7,6 +7,7 @@ import type { OwnLogs } from './copies/own-logs.ts';
 import type { LogTarget } from './exports/log-target.ts';
 import type { LogQuestion } from './log-question.ts';
 import type { PodRecord } from './pod-record.ts';
+import type { NamespaceBytes } from './budget.ts';
 
 /** Logs that had to be kept and were not. */
 export interface LogLosses {
@@ -14,6 +15,8 @@ export interface LogLosses {
   readonly logs: number;
   /** How long ago the newest lines were written that were deleted within the last day, to make room. */
   readonly deletedAgeMs: number | undefined;
+  /** The namespaces that took most of the archive then. */
+  readonly largest?: readonly NamespaceBytes[];
 }
 
 /** Copies between peers. */

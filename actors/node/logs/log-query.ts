@@ -4,6 +4,7 @@ import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
 import { userPattern } from '../../expressions/user-pattern.ts';
 import { parseLabelSelector } from '../../kinds/values/label-selectors.ts';
+import { PATTERN_SIZE_LIMIT, PATTERNS_TOO_LARGE, patternSize } from '../../series/pattern-size.ts';
 import { readLineTime } from './found-line.ts';
 import type { LogQuestion } from './log-question.ts';
 
@@ -92,6 +93,9 @@ export function readLogQuery(query: URLSearchParams, nowMs: number): Result<LogQ
   const broken = all.find((text) => text.includes('\n'));
   if (broken !== undefined) {
     return refuse(`${JSON.stringify(broken)} is never found, because no line contains a line feed`);
+  }
+  if (regexp.reduce((sum, text) => sum + patternSize(text).size, 0) > PATTERN_SIZE_LIMIT) {
+    return refuse(PATTERNS_TOO_LARGE);
   }
   for (const text of regexp) {
     const pattern = userPattern(text);

@@ -81,7 +81,7 @@ export async function mergeAnswers(
     const { node } = newest.answer;
     if (!hasOthers.has(node) || !isTwin(newest, taken)) {
       if (newest.line.isContext !== true) found++;
-      length += newest.line.text.length;
+      length += newest.line.text.length + (newest.line.bytes?.length ?? 0);
       if (found > limit || length > TEXT_LIMIT) {
         isCut = true;
         isSplit = newest.line.atMs === lines.at(-1)?.atMs;

@@ -32,13 +32,13 @@ export function createNewestLines<T extends Placed>(
   limitBytes: number,
 ): NewestLines<T> {
   let kept: T[] = [];
-  let fresh = 0;
+  let [fresh, freshBytes] = [0, 0];
   let floorMs = -Infinity;
   let isCut = false;
 
   const settle = (): void => {
     if (fresh === 0) return;
-    fresh = 0;
+    [fresh, freshBytes] = [0, 0];
     kept.sort(newerFirst);
     let bytes = 0;
     const fits = kept.findIndex((line, index) => {
@@ -58,7 +58,8 @@ export function createNewestLines<T extends Placed>(
       }
       kept.push(line);
       // Sorting now and then is cheaper than keeping the order.
-      if (++fresh > limit) settle();
+      freshBytes += line.size;
+      if (++fresh > limit || freshBytes > limitBytes) settle();
     },
     floorMs: () => {
       if (kept.length > limit) settle();

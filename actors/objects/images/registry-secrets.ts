@@ -93,11 +93,21 @@ function isHostFor(pattern: string, registry: string): boolean {
   const parts = host.split('.');
   const patterns = patternHost.split('.');
   return (
-    parts.length === patterns.length &&
-    patterns.every((one, i) =>
-      new RegExp(`^${one.split('*').map(quoted).join('.*')}$`).test(parts[i]!),
-    )
+    parts.length === patterns.length && patterns.every((one, i) => matchesGlob(one, parts[i]!))
   );
 }
 
-const quoted = (text: string): string => text.replace(/[.*+?^${}()|[\]\\]/g, '\\$&');
+/** `*` stands for any characters. A regular expression would backtrack for an exponential time. */
+function matchesGlob(glob: string, text: string): boolean {
+  const [first = '', ...others] = glob.split('*');
+  const last = others.pop();
+  if (last === undefined) return text === first;
+  if (!text.startsWith(first)) return false;
+  let at = first.length;
+  for (const literal of others) {
+    const found = text.indexOf(literal, at);
+    if (found === -1) return false;
+    at = found + literal.length;
+  }
+  return text.length - last.length >= at && text.endsWith(last);
+}

@@ -4,6 +4,7 @@ import { Readable } from 'node:stream';
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 import type { Clock, Result } from '../../../runtime/index.ts';
 import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
+import { chargedUser, createQuerySlots } from '../../api/query-slots.ts';
 import type { LogQuestion } from '../../node/logs/log-question.ts';
 import { readLogQuery } from '../../node/logs/log-query.ts';
 import type { LogQuery } from '../../node/logs/log-query.ts';
@@ -15,22 +16,30 @@ import { timeText } from './extra-replies.ts';
 
 /** A question names each namespace that may be read, if these are not all. */
 const NAMESPACES_LIMIT = 1_000;
+/** A search holds its slot until its lines, up to 8 MiB, are sent. */
+const SLOTS = { what: 'log searches', slots: 6, slotsPerUser: 2 };
+const SEND_TIMEOUT_MS = 120_000;
 
 export interface LogsParts {
   readonly view: Pick<ObjectView, 'list' | 'getByUid'>;
   readonly logSearch: Pick<LogSearch, 'search' | 'hasCopiesOf'>;
-  readonly clock: Pick<Clock, 'wallMs'>;
+  readonly clock: Pick<Clock, 'wallMs' | 'setTimer'>;
 }
 
 /** Everybody may ask, and gets what the rights on `pods/log` and `events` allow. */
-export const logs = ({ view, logSearch, clock }: LogsParts): ExtraResource => ({
+export const logs = (parts: LogsParts): ExtraResource => ({
   plural: 'logs',
   singular: 'log',
   kind: 'LogLine',
   verbs: ['list'],
   // Its answer is no list of objects, which those expect who list everything.
   isUnlisted: true,
-  handler: async ({ query, may }) => {
+  handler: searchHandler(parts),
+});
+
+function searchHandler({ view, logSearch, clock }: LogsParts): ExtraResource['handler'] {
+  const takeSlot = createQuerySlots({ ...SLOTS, clock });
+  return async ({ query, may, user }) => {
     const read = readLogQuery(query, clock.wallMs());
     if (!read.ok) return read;
     const scope = scopeOf(view, read.value, may);
@@ -43,11 +52,23 @@ export const logs = ({ view, logSearch, clock }: LogsParts): ExtraResource => ({
     }
     // Who may read nothing costs the machines nothing, and learns nothing of them.
     const asked = scope.value.length === 0 ? [] : node === undefined ? nodes : [node];
-    const found = await logSearch.search({ ...question, scope: scope.value }, asked, node);
+    const slot = await takeSlot(chargedUser(user.name));
+    if (!slot.ok) return slot;
+    const found = await logSearch
+      .search({ ...question, scope: scope.value }, asked, node)
+      .catch((error: unknown) => {
+        slot.value();
+        throw error;
+      });
     const stream = Readable.from(documents(found, question, view));
+    const timer = clock.setTimer(SEND_TIMEOUT_MS, () => stream.destroy());
+    stream.once('close', () => {
+      timer.cancel();
+      slot.value();
+    });
     return ok({ stream, contentType: 'application/x-ndjson' });
-  },
-});
+  };
+}
 
 /** What whoever asks may read of it: everything, or certain namespaces, or single pods in them. */
 function scopeOf(

@@ -16,8 +16,8 @@ import {
   firingIn,
   firingKey,
   firingPrefix,
+  hasRoom,
   idOf,
-  isFull,
   isOrphan,
   parseAlert,
 } from './alert.ts';
@@ -98,7 +98,11 @@ export function alertController(records: Pick<StoreView, 'count' | 'get' | 'rang
       return { ...NO_PLAN, requeueAfterMs: nextLook(symptoms, ages, nowMs) };
     }
     // Whoever makes many broken pods must not keep others from hearing of lost machines.
-    if (before === undefined && thing.namespace !== '' && isFull(records)) {
+    if (
+      before === undefined &&
+      thing.namespace !== '' &&
+      !hasRoom(records, thing.namespace, LOOKED_AT)
+    ) {
       return { ...NO_PLAN, requeueAfterMs: FULL_MS };
     }
     const alert: Alert = {

@@ -86,13 +86,40 @@ export const firingIn = (records: Records): ReadonlyMap<string, Alert> =>
 /** More than these help nobody, and each is in the log. */
 export const FIRING_LIMIT = 500;
 
-export const isFull = (records: Pick<StoreView, 'count'>): boolean =>
-  records.count(firingPrefix, prefixEnd(firingPrefix)) >= FIRING_LIMIT;
+/** Past `FIRING_LIMIT`, each namespace may still have so many, up to twice that limit in all. */
+const RESERVED_ALERTS = 10;
+/** For texts that quote the status of an object. */
+const TEXT_LIMIT = 2_000;
+
+/** Whether the namespace may have one more alert. `kinds` are those that alerts can be about. */
+export function hasRoom(
+  records: Pick<StoreView, 'count'>,
+  namespace: string,
+  kinds: readonly string[],
+): boolean {
+  const countOf = (prefix: string): number => records.count(prefix, prefixEnd(prefix));
+  const total = countOf(firingPrefix);
+  if (total < FIRING_LIMIT) return true;
+  const prefixes = kinds.map((kind) => firingKey(`${idOf({ kind, namespace, name: '' })}.`));
+  const own = prefixes.reduce((sum, prefix) => sum + countOf(prefix), 0);
+  return total < 2 * FIRING_LIMIT && own < RESERVED_ALERTS;
+}
+
+const shortened = (text: string): string =>
+  text.length > TEXT_LIMIT ? `${text.slice(0, TEXT_LIMIT)}…` : text;
 
 /** The record of a symptom that has lasted. */
 export function alertOf(symptom: Symptom, sinceMs: number, firedAtMs: number): Alert {
   const { afterMs: _after, untilMs: _until, ...trouble } = symptom;
-  return { ...trouble, sinceMs, firedAtMs };
+  const { title, why, remedy } = trouble;
+  return {
+    ...trouble,
+    title: shortened(title),
+    ...(why !== undefined && { why: shortened(why) }),
+    ...(remedy !== undefined && { remedy: shortened(remedy) }),
+    sinceMs,
+    firedAtMs,
+  };
 }
 
 /** Whether it is of a namespace that is gone, although another one may have its name. */

@@ -63,10 +63,14 @@ export const labelsOf = (trouble: Trouble): Readonly<Record<string, string>> => 
   };
 };
 
+/** Each silence is compared with every alert. */
+const selectors = new WeakMap<Silence, ReturnType<typeof parseLabelSelector>>();
+
 const isMeant = (silence: Silence, trouble: Trouble): boolean => {
   const { rule, name, selector } = silence;
   const names = [trouble.name, ...(trouble.machines ?? [])];
-  const read = parseLabelSelector(selector ?? '');
+  const read = selectors.get(silence) ?? parseLabelSelector(selector ?? '');
+  selectors.set(silence, read);
   return (
     (rule === undefined || rule === trouble.rule) &&
     (name === undefined || names.includes(name)) &&

@@ -7,7 +7,7 @@ const HOUR_MS = 3_600_000;
 
 export const logCheck: Check = ({ peers }) =>
   peers.flatMap(({ name, machine }): readonly Finding[] => {
-    const { logs = 0, deletedAgeMs = DAY_MS } = machine?.logLosses ?? {};
+    const { logs = 0, deletedAgeMs = DAY_MS, largest = [] } = machine?.logLosses ?? {};
     const finding = { check: 'logs', peers: [name] };
     const lost: Finding = {
       ...finding,
@@ -16,10 +16,15 @@ export const logCheck: Check = ({ peers }) =>
       remedy: `make room on its disk; skein logs --all --node ${name} --grep skein: --since 1h says where lines are missing`,
     };
     const hours = Math.max(1, Math.round(deletedAgeMs / HOUR_MS));
+    const users = largest.map(
+      ({ namespace, bytes }) => `${namespace} (${Math.ceil(bytes / 2 ** 20)} MiB)`,
+    );
+    const whose =
+      users.length === 0 ? '' : `; most logs are those of the namespaces ${users.join(', ')}`;
     const short: Finding = {
       ...finding,
       severity: 'note',
-      sentence: `${name} had to delete logs that were ${hours === 1 ? 'an hour' : `${hours} hours`} old, to make room`,
+      sentence: `${name} had to delete logs that were ${hours === 1 ? 'an hour' : `${hours} hours`} old, to make room${whose}`,
       remedy: 'start it with a larger --log-budget, or let pods write less',
     };
     return [...(logs > 0 ? [lost] : []), ...(deletedAgeMs < DAY_MS ? [short] : [])];

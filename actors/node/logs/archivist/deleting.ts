@@ -5,7 +5,7 @@ import { basename, dirname, join } from 'node:path';
 import { archivePlaces } from '../archive-places.ts';
 import type { ArchivePlaces, CopyPlaces } from '../archive-places.ts';
 import type { PackReport, PackTask, ShrinkReport, ShrinkTask } from '../archive-tasks.ts';
-import { beyondBudget, copiesShare } from '../budget.ts';
+import { beyondBudget, copiesShare, largestNamespaces } from '../budget.ts';
 import type { HeldPiece } from '../budget.ts';
 import { readGrowingName } from '../piece-name.ts';
 import { holderOf } from '../pod-record.ts';
@@ -22,7 +22,7 @@ const REMEMBERED_MS = 86_400_000;
 /** A disk that is short is not helped by less. */
 const HELPFUL_BYTES = 64 * 1024 * 1024;
 
-type Kept = Pick<PackReport, 'deletedBytes' | 'deletedToMs' | 'bytes'>;
+type Kept = Pick<PackReport, 'deletedBytes' | 'deletedToMs' | 'bytes' | 'largest'>;
 
 export function keepWithinBudget(
   { budgetBytes, keptSinceMs = -Infinity, living }: PackTask,
@@ -42,6 +42,7 @@ export function keepWithinBudget(
     deletedBytes,
     deletedToMs: newestOf(tooMuch),
     bytes: sumOf(held) - deletedBytes,
+    ...(tooMuch.length > 0 && { largest: largestNamespaces(left) }),
   };
 }
 
@@ -116,17 +117,19 @@ function onDisk(
   places: ArchivePlaces,
   files: readonly { readonly path: string; readonly podUid: string; readonly endedMs?: number }[],
 ): readonly HeldPiece[] {
-  const holders = new Map<string, string>();
-  const holder = (uid: string): string => {
-    const known = holders.get(uid) ?? holderOf(readPodRecord(places, uid) ?? unknownPod(uid));
-    holders.set(uid, known);
-    return known;
+  const holders = new Map<string, Pick<HeldPiece, 'namespace' | 'holder'>>();
+  const holder = (uid: string): Pick<HeldPiece, 'namespace' | 'holder'> => {
+    if (!holders.has(uid)) {
+      const record = readPodRecord(places, uid) ?? unknownPod(uid);
+      holders.set(uid, { namespace: record.namespace, holder: holderOf(record) });
+    }
+    return holders.get(uid)!;
   };
   return files.flatMap(({ path, podUid, endedMs }) => {
     const found = statSync(path, { throwIfNoEntry: false });
     if (found === undefined) return [];
     const bytes = Math.ceil(found.size / DISK_BLOCK_BYTES) * DISK_BLOCK_BYTES;
-    return [{ path, holder: holder(podUid), endedMs: endedMs ?? found.mtimeMs, bytes }];
+    return [{ path, ...holder(podUid), endedMs: endedMs ?? found.mtimeMs, bytes }];
   });
 }
 

@@ -23,6 +23,9 @@ import { linesAround } from './surroundings.ts';
 /** The most text that one peer answers with. */
 const ANSWER_LIMIT_BYTES = 8 * 1024 * 1024;
 
+/** Neighbouring lines share their context, so only this part of it counts towards that limit. */
+const CONTEXT_OVERLAP = 4;
+
 /** A line with its place. */
 interface HeldLine extends Placed {
   readonly line: FoundLine;
@@ -130,7 +133,9 @@ function searchPiece(
       const time = timeIn(lines, place, piece);
       if (time.atMs < fromMs || time.atMs >= untilMs) continue;
       const around = context === 0 ? [] : linesAround(open, index, lines, place, context, beside);
-      newest.add({ ...heldLine(lines, place, time, piece, record, index), around });
+      const held = heldLine(lines, place, time, piece, record, index);
+      const aroundBytes = around.reduce((sum, { size }) => sum + size, 0);
+      newest.add({ ...held, around, size: held.size + aroundBytes / CONTEXT_OVERLAP });
     }
     // The lines of a file are in order, so all blocks before are older still.
     if ((timeAt(lines, 0)?.atMs ?? Infinity) < fromMs) return true;

@@ -65,6 +65,14 @@ describe('a registry', () => {
     assert.deepEqual(seen, [undefined]);
   });
 
+  it('whose token response is too large is given up', async () => {
+    const tokens = await serve((_request, response) => response.end(' '.repeat(256 * 1024 + 1)));
+    const challenge = { 'www-authenticate': `Bearer realm="http://${tokens}/token"` };
+    const registry = await serve((_request, response) => response.writeHead(401, challenge).end());
+    const resolved = await registries.resolve(placeOf(registry), '1');
+    assert.match(resolved.ok ? '' : resolved.error.message, /token response of more than 262144/);
+  });
+
   it('that ignores the offset is read from there on', async () => {
     const registry = await serve((_request, response) => response.end('0123456789'));
     const blob = valueOf(await registries.open(placeOf(registry), 'blobs', DIGEST, 4));

@@ -1,10 +1,11 @@
 // Which logs go first: of the workload that takes most, whether that is room or files.
 
 import assert from 'node:assert/strict';
-import { beyondBudget } from '../../../../actors/node/logs/budget.ts';
+import { beyondBudget, largestNamespaces } from '../../../../actors/node/logs/budget.ts';
 import type { HeldPiece } from '../../../../actors/node/logs/budget.ts';
 
-const piece = (holder: string, endedMs: number, bytes: number): HeldPiece => ({
+const piece = (holder: string, endedMs: number, bytes: number, namespace = 'shop'): HeldPiece => ({
+  namespace,
   path: `${holder}-${endedMs}`,
   holder,
   endedMs,
@@ -26,5 +27,22 @@ describe('the budget of an archive of logs', () => {
   it('takes the oldest of who has most files, where these are too many', () => {
     assert.deepEqual(gone(Infinity, 5), ['many-3', 'many-4']);
     assert.deepEqual(gone(2_004, 5), ['large-1', 'many-3']);
+  });
+
+  it('takes from the largest namespace, however many workloads it has', () => {
+    const spread = Array.from({ length: 90 }, (_, at) => piece(`job${at}`, 10 + at, 100, 'batch'));
+    const all = [...spread, ...large];
+    const namespaces = (budgetBytes: number): readonly string[] =>
+      beyondBudget(all, budgetBytes).map(({ namespace }) => namespace);
+    assert.deepEqual(namespaces(11_000), []);
+    assert.deepEqual(namespaces(4_100), Array(69).fill('batch'));
+    assert.deepEqual(
+      namespaces(2_000).filter((one) => one === 'shop'),
+      ['shop'],
+    );
+    assert.deepEqual(largestNamespaces(all), [
+      { namespace: 'batch', bytes: 9_000 },
+      { namespace: 'shop', bytes: 2_000 },
+    ]);
   });
 });
