@@ -65,6 +65,7 @@ export const PARTS: readonly Part[] = [
       'e2e/volumes',
       'e2e/no-controllers',
       'e2e/unread-peer',
+      'e2e/query-limits',
     ],
   },
   { suite: 'system', name: 'acceptance', jobs: 1, patterns: ['acceptance/*'] },

@@ -1,7 +1,7 @@
 // Measures this peer, its machine and its pods, keeps that as series, and asks other peers for theirs.
 
 import type { Mesh } from '../../mesh/index.ts';
-import { createSingleFlight } from '../../runtime/index.ts';
+import { createSingleFlight, wait } from '../../runtime/index.ts';
 import type { MachineSurvey } from '../node/doctor/machine-survey.ts';
 import { createCollector } from '../node/metrics/collector.ts';
 import type { Collector } from '../node/metrics/collector.ts';
@@ -149,13 +149,19 @@ function tellsZone(mesh: Pick<Mesh, 'self' | 'members'>, leader: string | undefi
 }
 
 /** Opened with the first turn, or the first question: a peer that starts has more important things to do. */
-function lazyStore({ disk, directory, budgetBytes }: MetricsPorts, { log }: PeerPorts) {
+function lazyStore({ disk, directory, budgetBytes }: MetricsPorts, { log, clock }: PeerPorts) {
   const opening = createSingleFlight<SeriesStore>();
   let opened: SeriesStore | undefined;
   return {
     get: async (): Promise<SeriesStore> => {
       opened ??= await opening('store', () =>
-        openSeriesStore({ disk, directory, budgetBytes, log: log.child({ part: 'metrics' }) }),
+        openSeriesStore({
+          disk,
+          directory,
+          budgetBytes,
+          log: log.child({ part: 'metrics' }),
+          pause: () => wait(clock, 0),
+        }),
       );
       return opened;
     },

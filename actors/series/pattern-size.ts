@@ -1,7 +1,7 @@
 // Estimates what a regular expression in RE2 syntax costs, before it is compiled: `a{1000}` has 1,000 instructions.
 
 /** For the `size` of all regular expressions in one request. */
-export const PATTERN_SIZE_LIMIT = 10_000;
+export const PATTERN_SIZE_LIMIT = 5_000;
 
 /** Compiling `\pL` copies a large table. */
 const UNICODE_CLASS_SIZE = 20;

@@ -28,6 +28,10 @@ function lengthOf(labels: Labels): number {
   return length;
 }
 
+/** One character beyond Latin-1 makes V8 store all characters of a string in two bytes. */
+export const textBytes = (text: string): number =>
+  /[\u0100-\uffff]/.test(text) ? 2 * text.length : text.length;
+
 /** The work to copy the labels of a series, or to build a key from them. */
 export const labelWork = (labels: Labels): number => 50 + 2 * labels.length + lengthOf(labels) / 8;
 

@@ -13,6 +13,8 @@ export class QuestionError extends Error {
 
   constructor(message: string) {
     super(shortened(message));
+    // V8 keeps the frames until the stack is read or replaced, and with them all series of the refused query.
+    this.stack = `${this.name}: ${this.message}`;
   }
 }
 

@@ -60,6 +60,8 @@ export async function answerQuestion(
   evaluation.requireSteps(steps);
   const planner = plannerOf(evaluation, steps);
   const value = planValue(text, planner);
+  // Parsing may have compiled regular expressions, which the peers compile again.
+  await evaluation.budget.spend(100 * text.length);
   const missing = await evaluation.answer(source, question.user);
   return { value: await value(), missing, ...evaluation.notes };
 }

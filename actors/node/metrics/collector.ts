@@ -165,6 +165,7 @@ export function createCollector(parts: CollectorParts): Collector {
     failures = found;
     descriptions.endTurn();
     const { readings, usage, isCrowded } = turn.quota.allot();
+    if (readings.length > 0) await wait(clock, 0);
     const ownRefused = await store.add(atMs, [...own, ...readings], isCrowded);
     const lasting = [...failures.values()].filter(({ times }) => times >= FAILED_LIMIT);
     state = { ownRefused, usage, problems: [...plan.problems, ...lasting] };

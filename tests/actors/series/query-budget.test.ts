@@ -58,8 +58,8 @@ describe('the budget of a query', () => {
       ['a subquery at many steps', 'max_over_time(x[1m:1m])', 11_000, /128 MiB/],
       ['operands that wait', nested(20, (inner) => `-x + (${inner})`, 'x'), 500, /128 MiB/],
       ['many quantiles', `histogram_quantiles(x, "q"${', 0.5'.repeat(11)})`, 1, /limit is 30000/],
-      ['repetitions in a pattern', `x{n=~"${'a{1000}'.repeat(2_000)}"}`, 1, /10000 instructions/],
-      ['many patterns', Array(11).fill('x{n=~"a{1000}"}').join('+'), 1, /10000 instructions/],
+      ['repetitions in a pattern', `x{n=~"${'a{1000}'.repeat(2_000)}"}`, 1, /5000 instructions/],
+      ['many patterns', Array(11).fill('x{n=~"a{1000}"}').join('+'), 1, /5000 instructions/],
       [
         'a large pattern on a long label',
         `label_replace(${nested(3, tenfoldJoin, seed)}, "b", "", "a", ".*0.{900}")`.replace(

@@ -78,13 +78,13 @@ export function createPeerAnswers({ store, description, clock }: AnswerParts): P
     find: async (selectors, fromMs, untilMs, only, budget = ownBudget()) => {
       const known = new Map<string, Labels>();
       for (const matchers of selectors) {
-        await visitSeries(await parts(), { matchers, fromMs, untilMs }, budget, (labels, piece) => {
+        await visitSeries(await parts(), { matchers, fromMs, untilMs }, budget, (labels) => {
           const wanted = wantedOf(labels, only);
           const key = labelsKey(wanted);
           if (known.has(key)) return 0;
           requireRoom(known.size + 1, 0);
           known.set(key, wanted);
-          return labelBytes(wanted) / 3 + 2 * piece.series.text.length;
+          return labelBytes(wanted) / 3;
         });
       }
       return [...known.values()];

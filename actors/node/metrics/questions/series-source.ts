@@ -9,7 +9,7 @@ import type { ObjectView } from '../../../objects/objects.ts';
 import { labelsKey } from '../../../series/labels.ts';
 import { SERIES_LIMIT, VALUES_LIMIT } from '../../../series/leaf.ts';
 import type { LeafSeries, LeafSource } from '../../../series/leaf.ts';
-import { labelBytes, READ_WORK_LIMIT } from '../../../series/query-budget.ts';
+import { labelBytes, READ_WORK_LIMIT, textBytes } from '../../../series/query-budget.ts';
 import type { QueryBudget } from '../../../series/query-budget.ts';
 import { createQueryPool } from '../../../series/query-pool.ts';
 import { OverloadError, QuestionError } from '../../../series/question-error.ts';
@@ -55,9 +55,7 @@ function bytesOf(answer: SeriesAnswer): number {
         labelBytes(labels) + 2 * (values.length + (times?.length ?? 0)),
     );
   }
-  if (!('lines' in answer)) return 0;
-  const { length } = answer.lines;
-  return Buffer.byteLength(answer.lines) === length ? length : 2 * length;
+  return 'lines' in answer ? textBytes(answer.lines) : 0;
 }
 
 /** Takes one message of a peer. Returns it without what other peers have said already. */

@@ -1,11 +1,12 @@
 // Finds series in all parts of a store, and hands over their samples a few series at a time, so that a peer stays awake.
 
+import { createHash } from 'node:crypto';
 import { labelsKey, labelValue, METRIC_NAME, shownLabels } from '../../../series/labels.ts';
 import type { Labels } from '../../../series/labels.ts';
 import type { LeafFunction, Samples, StoredSeries } from '../../../series/leaf.ts';
 import { labelsTest, nameTest } from '../../../series/matchers.ts';
 import type { Matcher } from '../../../series/matchers.ts';
-import { labelBytes, labelWork, MIB } from '../../../series/query-budget.ts';
+import { labelWork, MIB, textBytes } from '../../../series/query-budget.ts';
 import type { QueryBudget } from '../../../series/query-budget.ts';
 import { QuestionError } from '../../../series/question-error.ts';
 import { OUTLINE_STEP_MS } from '../store/outline.ts';
@@ -20,12 +21,14 @@ import { readValues } from '../store/value-columns.ts';
 const SAMPLES_LIMIT = 20_000_000;
 /** How many are read without a pause. */
 const BATCH_SAMPLES = 50_000;
-/** The work to unpack one sample, to look at one series in one part, and to open a part. */
-const [SAMPLE_WORK, VISIT_WORK, PART_WORK] = [4, 50, 10_000];
+/** The work to unpack one sample, to look at one series in one part, to read a list of series, and to open a part. */
+const [SAMPLE_WORK, VISIT_WORK, LIST_WORK, PART_WORK] = [4, 50, 300, 10_000];
 /** The memory of a `Piece` without its text. */
 const PIECE_BYTES = 200;
+/** A budget may be spent on typed arrays, which lie outside the heap. Found series lie on it, so they count more. */
+const HEAP_FACTOR = 1.6;
 /** Labels are cached from one part to the next, up to this size. */
-const CACHE_LIMIT_BYTES = 24 * MIB;
+const CACHE_LIMIT_BYTES = 12 * MIB;
 /** Two steps of an outline. */
 const OUTLINE_LOOKBACK_MS = 2 * OUTLINE_STEP_MS;
 
@@ -78,6 +81,7 @@ function partsFor(parts: readonly SeriesPart[], fromMs: number, untilMs: number)
 function createLabelReader(
   matchers: readonly Matcher[],
   budget: QueryBudget,
+  cacheBytes: number,
 ): (series: PartSeries) => Labels | undefined {
   const fits = labelsTest(matchers, budget);
   const tableKeys = new WeakMap<PartSeries['table'], string>();
@@ -95,37 +99,38 @@ function createLabelReader(
       64 +
       2 * (text.length + (known.size === 0 ? tableKey.length : 0)) +
       24 * (fitting?.length ?? 0);
-    if (cachedBytes + bytes > CACHE_LIMIT_BYTES) return fitting;
-    budget.hold(bytes);
+    if (cachedBytes + bytes > cacheBytes) return fitting;
+    budget.hold(HEAP_FACTOR * bytes);
     cachedBytes += bytes;
     cache.set(tableKey, known.set(text, fitting));
     return fitting;
   };
 }
 
-/** Visits each series that fits, once for each part of this time that has it. `visit` returns the bytes that it keeps. */
+/**
+ * Visits each series that fits, once for each part of this time that has it.
+ * `visit` returns the bytes that it keeps besides the text of the series, or 0 if it keeps nothing.
+ */
 export async function visitSeries(
   parts: readonly SeriesPart[],
   { matchers, fromMs, untilMs, apply = 'newest' }: Wanted,
   budget: QueryBudget,
   visit: (labels: Labels, piece: Piece) => number,
 ): Promise<void> {
-  const labelsOf = createLabelReader(matchers, budget);
+  const { chosen, fullFromMs } = partsFor(parts, fromMs, untilMs);
+  // Most queries read the head and at most one file, and gain little from a cache.
+  const labelsOf = createLabelReader(matchers, budget, chosen.length > 2 ? CACHE_LIMIT_BYTES : 0);
   await budget.spend(0);
   const fitsName = nameTest(matchers, budget);
-  const { chosen, fullFromMs } = partsFor(parts, fromMs, untilMs);
   let keptBytes = budget.heldBytes;
-  for (const part of chosen) {
-    await budget.spend(0);
-    let names = 0;
-    const { times, series } = await part.find((name) => {
-      names++;
-      return fitsName(name);
-    });
-    const rows = part.isOutline ? times.filter((atMs) => atMs < fullFromMs) : times;
-    const listBytes = series.reduce((sum, { text }) => sum + PIECE_BYTES / 2 + text.length, 0);
-    budget.charge(PART_WORK + 5 * names);
-    budget.hold(listBytes);
+  const visitList = async (
+    part: SeriesPart,
+    times: Float64Array,
+    series: readonly PartSeries[],
+  ): Promise<void> => {
+    let listBytes = series.reduce((sum, { text }) => sum + PIECE_BYTES / 2 + textBytes(text), 0);
+    budget.charge(LIST_WORK);
+    budget.hold(HEAP_FACTOR * listBytes);
     for (const one of series) {
       const rest = budget.spend(VISIT_WORK + one.text.length / 16);
       if (rest !== undefined) await rest;
@@ -135,11 +140,28 @@ export async function visitSeries(
         continue;
       }
       budget.charge(labelWork(labels) / 2);
-      const bytes = visit(labels, { part, times: rows, series: one });
-      budget.hold(bytes);
-      keptBytes += bytes;
+      const bytes = visit(labels, { part, times, series: one });
+      if (bytes === 0) continue;
+      // The text is counted already, and now stays.
+      listBytes -= textBytes(one.text);
+      keptBytes += HEAP_FACTOR * (textBytes(one.text) + bytes);
+      budget.hold(HEAP_FACTOR * bytes);
     }
-    budget.hold(-listBytes);
+    budget.hold(-HEAP_FACTOR * listBytes);
+  };
+  for (const part of chosen) {
+    await budget.spend(PART_WORK);
+    let names = 0;
+    let rows: Float64Array | undefined;
+    const isAsked = (name: string): boolean => {
+      names++;
+      return fitsName(name);
+    };
+    for await (const { times, series } of part.find(isAsked)) {
+      rows ??= part.isOutline ? times.filter((atMs) => atMs < fullFromMs) : times;
+      await visitList(part, rows, series);
+    }
+    budget.charge(5 * names);
   }
   budget.holdOnly(keptBytes);
 }
@@ -153,17 +175,17 @@ export async function findSeries(
 ): Promise<readonly FoundSeries[]> {
   const found = new Map<string, { readonly labels: Labels; readonly pieces: Piece[] }>();
   await visitSeries(parts, wanted, budget, (labels, piece) => {
-    const key = labelsKey(labels);
+    // A digest, because the key itself would be a second copy of all labels.
+    const key = createHash('sha256').update(labelsKey(labels)).digest('base64');
     const known = found.get(key);
-    const pieceBytes = PIECE_BYTES + piece.series.text.length;
     if (known !== undefined) {
       known.pieces.push(piece);
-      return pieceBytes;
+      return PIECE_BYTES;
     }
     check(found.size + 1);
     found.set(key, { labels, pieces: [piece] });
-    // The labels are slices of the text, so only the key is a copy.
-    return pieceBytes + labelBytes(labels) / 3;
+    // The labels are slices of the text.
+    return PIECE_BYTES + 100 + 24 * labels.length;
   });
   return [...found.values()];
 }

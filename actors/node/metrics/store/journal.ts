@@ -14,6 +14,9 @@ const HEADER_BYTES = 8;
 /** A first record names all series. */
 const VALUES_LIMIT = 4 * 1024 * 1024;
 
+/** Larger records are encoded with pauses. */
+const [SLICE_SERIES, SLICE_BYTES] = [5_000, 1024 * 1024];
+
 /** How much of a head its journal knows. */
 export interface Told {
   readonly tables: number;
@@ -38,13 +41,16 @@ type Record = readonly [
 const bytesOf = (array: Uint32Array | Float64Array): Uint8Array =>
   new Uint8Array(array.buffer, array.byteOffset, array.byteLength);
 
-/** To be called before the row is appended to the head, whose last values tell what has changed. */
+/**
+ * To be called before the row is appended to the head, whose last values tell what has changed.
+ * The record itself is encoded later, by the generator, which yields where the caller may pause.
+ */
 export function journalRecord(
   head: SeriesHead,
   told: Told,
   atMs: number,
   row: Float64Array,
-): Uint8Array {
+): Generator<void, Uint8Array> {
   const { columns, texts, tableOf } = head;
   const changed = new Uint32Array(row.length);
   const values = new Float64Array(row.length);
@@ -62,11 +68,23 @@ export function journalRecord(
     bytesOf(changed.subarray(0, count)),
     bytesOf(values.subarray(0, count)),
   ];
+  return encoded(content);
+}
+
+function* encoded(content: Record): Generator<void, Uint8Array> {
+  const [, , newSeries] = content;
+  if (newSeries.length > SLICE_SERIES) yield;
   const body = pack(content);
   const record = Buffer.allocUnsafe(HEADER_BYTES + body.length);
+  let sum = 0;
+  for (let at = 0; at < body.length; at += SLICE_BYTES) {
+    if (body.length > SLICE_BYTES) yield;
+    const slice = body.subarray(at, at + SLICE_BYTES);
+    record.set(slice, HEADER_BYTES + at);
+    sum = crc32c(slice, 0, slice.length, sum);
+  }
   record.writeUInt32LE(body.length, 0);
-  record.writeUInt32LE(crc32c(body) >>> 0, 4);
-  record.set(body, HEADER_BYTES);
+  record.writeUInt32LE(sum >>> 0, 4);
   return record;
 }
 

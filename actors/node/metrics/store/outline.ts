@@ -74,8 +74,12 @@ export async function outlineOf(
     summary.forEach((value, at) => columns.append(column + at, value));
 
   for (const part of parts) {
-    const { times, series } = await part.find(() => true);
-    const own = series.filter(({ table }) => table.isOwn);
+    let times: Float64Array = new Float64Array(0);
+    const own: PartSeries[] = [];
+    for await (const list of part.find(() => true)) {
+      times = list.times;
+      for (const one of list.series) if (one.table.isOwn) own.push(one);
+    }
     const ends = endsOfSteps(times);
     const seen = new Set<Outlined>();
     for (let first = 0; first < own.length; first += BATCH) {

@@ -17,6 +17,9 @@ export const END_BYTES = 16;
 /** As many as one peer can have, with four values each. */
 const VALUES_LIMIT = 4 * 1024 * 1024;
 
+/** A metric with more series has several lists, because each is packed and unpacked without a pause. */
+const LIST_LIMIT = 2_000;
+
 /** What the values of a column are: as they were read, or in outline. */
 export const COLUMN = { read: 0, mean: 1, least: 2, most: 3 } as const;
 export type ColumnKind = (typeof COLUMN)[keyof typeof COLUMN];
@@ -83,8 +86,9 @@ export function* sealedFile(
       series.push([table, text, firstRow, at, column.length, kind]);
       at += column.length;
       yield column;
+      if (series.length === LIST_LIMIT) lists.push([name, pack(series.splice(0))]);
     }
-    lists.push([name, pack(series)]);
+    if (series.length > 0) lists.push([name, pack(series)]);
   }
   const names: WrittenIndex['names'][number][] = [];
   for (const [name, list] of lists) {

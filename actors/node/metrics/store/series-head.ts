@@ -7,6 +7,7 @@
 
 import { NO_VALUE } from '../../../series/leaf.ts';
 import type { Labels } from '../../../series/labels.ts';
+import { textBytes } from '../../../series/query-budget.ts';
 import { leadingName } from './series-text.ts';
 import { createValueColumns } from './value-columns.ts';
 import type { ValueColumns } from './value-columns.ts';
@@ -83,7 +84,7 @@ const NAME_LAST_FACTOR = 16;
 export const weightOf = (text: string): number =>
   Math.max(
     1,
-    (text.length * (leadingName(text) === undefined ? NAME_LAST_FACTOR : 1)) / USUAL_LETTERS,
+    (textBytes(text) * (leadingName(text) === undefined ? NAME_LAST_FACTOR : 1)) / USUAL_LETTERS,
   );
 
 export function addSeries(head: SeriesHead, table: SeriesTable, text: string): void {

@@ -11,14 +11,18 @@ export interface PartSeries extends Omit<SealedSeries, 'table'> {
   readonly table: SealedTable;
 }
 
+/** Some series of a part, and when its rows were. */
+export interface SeriesList {
+  readonly times: Float64Array;
+  readonly series: readonly PartSeries[];
+}
+
 export interface SeriesPart {
   readonly fromMs: number;
   readonly untilMs: number;
   readonly isOutline: boolean;
-  /** The series of these metrics, and when their rows were. */
-  readonly find: (
-    isAsked: (name: string) => boolean,
-  ) => Promise<{ readonly times: Float64Array; readonly series: readonly PartSeries[] }>;
+  /** The series of these metrics, list by list: all of a file at once could take tens of megabytes. */
+  readonly find: (isAsked: (name: string) => boolean) => AsyncGenerator<SeriesList>;
   /** The packed values of these series, in their order. */
   readonly load: (series: readonly PartSeries[]) => Promise<readonly Uint8Array[]>;
 }
@@ -32,7 +36,7 @@ export function headPart(head: SeriesHead): SeriesPart {
     fromMs: head.times[0] ?? Infinity,
     untilMs: head.times.at(-1) ?? -Infinity,
     isOutline: false,
-    find: async (isAsked) => {
+    find: async function* (isAsked) {
       const series: PartSeries[] = [];
       head.texts.forEach((text, at) => {
         if (!isAsked(metricNameOf(text)) || head.firstRows[at]! >= head.times.length) return;
@@ -46,47 +50,47 @@ export function headPart(head: SeriesHead): SeriesPart {
           kind: COLUMN.read,
         });
       });
-      return { times: Float64Array.from(head.times), series };
+      yield { times: Float64Array.from(head.times), series };
     },
     load: async (series) => series.map(({ at }) => head.columns.bytesOf(at)),
   };
 }
 
-/** A file that cannot be read is told, and counts as empty. */
+/** A file that cannot be read is reported, and ends there. */
 export function filePart(
   disk: Disk,
   directory: string,
   file: KeptFile,
   damaged: (file: KeptFile, why: Error) => void,
 ): SeriesPart {
-  const opened = async <T>(work: (file: DiskFile) => Promise<T>): Promise<T> => {
-    const handle = await disk.open(`${directory}/${file.name}`, 'read');
-    try {
-      return await work(handle);
-    } finally {
-      await handle.close();
-    }
-  };
+  const open = (): Promise<DiskFile> => disk.open(`${directory}/${file.name}`, 'read');
   return {
     fromMs: file.fromMs,
     untilMs: file.untilMs,
     isOutline: file.kind === 'outline',
-    find: (isAsked) =>
-      opened(async (handle) => {
+    find: async function* (isAsked) {
+      let handle: DiskFile | undefined;
+      try {
+        handle = await open();
         const { times, tables, names } = await indexOf(handle, file.bytes);
-        const series: PartSeries[] = [];
-        for (const { name, at, length, sum } of names) {
-          if (!isAsked(name)) continue;
-          for (const one of readSeries(await handle.read(at, length), sum)) {
-            series.push({ ...one, table: tables[one.table]! });
-          }
+        for (const { at, length, sum } of names.filter(({ name }) => isAsked(name))) {
+          const list = readSeries(await handle.read(at, length), sum);
+          yield { times, series: list.map((one) => ({ ...one, table: tables[one.table]! })) };
         }
-        return { times, series };
-      }).catch((error: Error) => {
-        damaged(file, error);
-        return { times: new Float64Array(0), series: [] };
-      }),
-    load: (series) => opened((handle) => readColumns(handle, series)),
+      } catch (error) {
+        damaged(file, error as Error);
+      } finally {
+        await handle?.close().catch(() => undefined);
+      }
+    },
+    load: async (series) => {
+      const handle = await open();
+      try {
+        return await readColumns(handle, series);
+      } finally {
+        await handle.close();
+      }
+    },
   };
 }
 

@@ -37,6 +37,8 @@ export interface SeriesStoreOptions {
   readonly directory: string;
   readonly budgetBytes: number;
   readonly log: Logger;
+  /** Lets the event loop run during long work. Default: no pauses. */
+  readonly pause?: () => Promise<void>;
 }
 
 export interface SeriesStore {
@@ -155,6 +157,7 @@ export async function openSeriesStore(options: SeriesStoreOptions): Promise<Seri
     sealed = head;
     head = successorOf(head);
     journal = newJournal(journal.number + 1);
+    await options.pause?.();
     if (await sealWaiting()) await drawOutline().catch(troubled);
   };
 
@@ -218,10 +221,12 @@ export async function openSeriesStore(options: SeriesStoreOptions): Promise<Seri
         return 0;
       }
       const { row, refused } = layOut(head, readings, OWN_SERIES_LIMIT);
-      const record = journalRecord(head, journal.told, atMs, row);
+      const slices = journalRecord(head, journal.told, atMs, row);
       appendRow(head, atMs, row);
       sealed = undefined;
-      await write(record);
+      let record = slices.next();
+      for (; record.done !== true; record = slices.next()) await options.pause?.();
+      await write(record.value);
       await sealWaiting();
       if (isCrowded || isDue(atMs)) await seal();
       return refused;

@@ -57,6 +57,35 @@ describe('the store of series', () => {
     await assert.rejects(found(), /more than 10000 series/);
   });
 
+  it('reads back a large first row from its journal, and a large metric from its file', async () => {
+    const { open, add, run, clock } = createStoreFixture();
+    const lines = Array.from(
+      { length: 6_001 },
+      (_, at) => `sent{n="${at}",pad="${'x'.repeat(200)}"} 1`,
+    );
+    const countIn = async (store: Awaited<ReturnType<typeof open>>): Promise<number> => {
+      const { find } = createPeerAnswers({
+        store: async () => store,
+        description: () => undefined,
+        clock,
+      });
+      return (await run(find([[]], START_MS, START_MS, 'n'))).length;
+    };
+    const first = await open();
+    await run(add(first, START_MS, { text: lines.join('\n') }));
+    await run(first.close());
+    const second = await open();
+    assert.equal(await countIn(second), 6_001);
+    await run(add(second, START_MS + 3 * HOUR_MS, { text: lines[0]! }));
+    const lists: number[] = [];
+    const readFile = async (): Promise<void> => {
+      for await (const { series } of second.parts()[0]!.find(() => true)) lists.push(series.length);
+    };
+    await run(readFile());
+    assert.deepEqual(lists, [2_000, 2_000, 2_000, 1]);
+    assert.equal(await countIn(second), 6_001);
+  });
+
   it('knows when a series has ended', async () => {
     const { open, add, ask, run } = createStoreFixture();
     const store = await open();
