@@ -67,7 +67,7 @@ function largestFirst(
       sizes.set(groupOf(piece), size);
       return { piece, size };
     })
-    .reverse()
+    .toReversed()
     .sort((a, b) => b.size - a.size)
     .map(({ piece }) => piece);
 }

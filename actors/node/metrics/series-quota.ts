@@ -71,7 +71,7 @@ function refuseNew(account: Account, share: number): void {
       account.dropped++;
       return false;
     });
-    offered.added = kept.reverse();
+    offered.added = kept.toReversed();
   }
 }
 

@@ -24,7 +24,9 @@ describe('a manifest', () => {
   it('of a loaded image may name 20,000 blobs', async () => {
     const digest = `sha256:${'0'.repeat(64)}`;
     const load = (count: number): ReturnType<typeof blobsOf> => {
-      const bytes = Buffer.from(JSON.stringify({ layers: Array(count).fill({ digest, size: 1 }) }));
+      const bytes = Buffer.from(
+        JSON.stringify({ layers: Array.from({ length: count }, () => ({ digest, size: 1 })) }),
+      );
       const kept: Pick<KeptBlobs, 'open' | 'size'> = {
         open: async () => ok({ sizeBytes: bytes.length, bytes: onePiece(bytes) }),
         size: async () => 1,
