@@ -1,18 +1,19 @@
 // Finds series in all parts of a store, and hands over their samples a few series at a time, so that a peer stays awake.
 
-import type { Clock } from '../../../../runtime/index.ts';
-import { wait } from '../../../../runtime/index.ts';
+import { createHash } from 'node:crypto';
 import { labelsKey, labelValue, METRIC_NAME, shownLabels } from '../../../series/labels.ts';
 import type { Labels } from '../../../series/labels.ts';
 import type { LeafFunction, Samples, StoredSeries } from '../../../series/leaf.ts';
 import { labelsTest, nameTest } from '../../../series/matchers.ts';
 import type { Matcher } from '../../../series/matchers.ts';
+import { labelWork, MIB, textBytes } from '../../../series/query-budget.ts';
+import type { QueryBudget } from '../../../series/query-budget.ts';
 import { QuestionError } from '../../../series/question-error.ts';
 import { OUTLINE_STEP_MS } from '../store/outline.ts';
 import { COLUMN } from '../store/sealed-file.ts';
 import type { ColumnKind } from '../store/sealed-file.ts';
 import type { PartSeries, SeriesPart } from '../store/series-part.ts';
-import { labelsOfSeries } from '../store/series-text.ts';
+import { labelsOfSeries, parseWork } from '../store/series-text.ts';
 import { joinSamples, rowsBetween } from './joined-samples.ts';
 import { readValues } from '../store/value-columns.ts';
 
@@ -20,8 +21,14 @@ import { readValues } from '../store/value-columns.ts';
 const SAMPLES_LIMIT = 20_000_000;
 /** How many are read without a pause. */
 const BATCH_SAMPLES = 50_000;
-/** The labels of so many series are read without a pause. */
-const BATCH_SERIES = 1_000;
+/** The work to unpack one sample, to look at one series in one part, to read a list of series, and to open a part. */
+const [SAMPLE_WORK, VISIT_WORK, LIST_WORK, PART_WORK] = [4, 50, 300, 10_000];
+/** The memory of a `Piece` without its text. */
+const PIECE_BYTES = 200;
+/** A budget may be spent on typed arrays, which lie outside the heap. Found series lie on it, so they count more. */
+const HEAP_FACTOR = 1.6;
+/** Labels are cached from one part to the next, up to this size. */
+const CACHE_LIMIT_BYTES = 12 * MIB;
 /** Two steps of an outline. */
 const OUTLINE_LOOKBACK_MS = 2 * OUTLINE_STEP_MS;
 
@@ -70,46 +77,116 @@ function partsFor(parts: readonly SeriesPart[], fromMs: number, untilMs: number)
   };
 }
 
-/** All series that fit and have a part of this time. */
-export async function findSeries(
-  parts: readonly SeriesPart[],
-  { matchers, fromMs, untilMs, apply = 'newest' }: Wanted,
-  clock: Clock,
-): Promise<readonly FoundSeries[]> {
-  const fits = labelsTest(matchers);
-  const fitsName = nameTest(matchers);
-  /** The same series is in many parts. */
-  const judged = new Map<string, Labels | undefined>();
-  const labelsOf = ({ text, table }: PartSeries, tableKey: string): Labels | undefined => {
-    const key = `${tableKey}\n${text}`;
-    if (judged.has(key)) return judged.get(key);
+/** The labels of a series if they fit. The same series is in many parts, so results are cached. */
+function createLabelReader(
+  matchers: readonly Matcher[],
+  budget: QueryBudget,
+  cacheBytes: number,
+): (series: PartSeries) => Labels | undefined {
+  const fits = labelsTest(matchers, budget);
+  const tableKeys = new WeakMap<PartSeries['table'], string>();
+  const cache = new Map<string, Map<string, Labels | undefined>>();
+  let cachedBytes = 0;
+  return ({ text, table }) => {
+    const tableKey = tableKeys.get(table) ?? labelsKey(table.labels);
+    tableKeys.set(table, tableKey);
+    const known = cache.get(tableKey) ?? new Map<string, Labels | undefined>();
+    if (known.has(text)) return known.get(text);
+    budget.charge(parseWork(text));
     const labels = labelsOfSeries(text, table.labels, table.isOwn);
     const fitting = fits(labels) ? shownLabels(labels) : undefined;
-    judged.set(key, fitting);
+    const bytes =
+      64 +
+      2 * (text.length + (known.size === 0 ? tableKey.length : 0)) +
+      24 * (fitting?.length ?? 0);
+    if (cachedBytes + bytes > cacheBytes) return fitting;
+    budget.hold(HEAP_FACTOR * bytes);
+    cachedBytes += bytes;
+    cache.set(tableKey, known.set(text, fitting));
     return fitting;
   };
-  const found = new Map<string, { readonly labels: Labels; readonly pieces: Piece[] }>();
+}
+
+/**
+ * Visits each series that fits, once for each part of this time that has it.
+ * `visit` returns the bytes that it keeps besides the text of the series, or 0 if it keeps nothing.
+ */
+export async function visitSeries(
+  parts: readonly SeriesPart[],
+  { matchers, fromMs, untilMs, apply = 'newest' }: Wanted,
+  budget: QueryBudget,
+  visit: (labels: Labels, piece: Piece) => number,
+): Promise<void> {
   const { chosen, fullFromMs } = partsFor(parts, fromMs, untilMs);
-  for (const part of chosen) {
-    const { times, series } = await part.find(fitsName);
-    const tableKeys = new Map<unknown, string>();
-    for (const [at, one] of series.entries()) {
-      if ((at + 1) % BATCH_SERIES === 0) await wait(clock, 0);
-      const tableKey = tableKeys.get(one.table) ?? labelsKey(one.table.labels);
-      tableKeys.set(one.table, tableKey);
-      const labels = labelsOf(one, tableKey);
+  // Most queries read the head and at most one file, and gain little from a cache.
+  const labelsOf = createLabelReader(matchers, budget, chosen.length > 2 ? CACHE_LIMIT_BYTES : 0);
+  await budget.spend(0);
+  const fitsName = nameTest(matchers, budget);
+  let keptBytes = budget.heldBytes;
+  const visitList = async (
+    part: SeriesPart,
+    times: Float64Array,
+    series: readonly PartSeries[],
+  ): Promise<void> => {
+    let listBytes = series.reduce((sum, { text }) => sum + PIECE_BYTES / 2 + textBytes(text), 0);
+    budget.charge(LIST_WORK);
+    budget.hold(HEAP_FACTOR * listBytes);
+    for (const one of series) {
+      const rest = budget.spend(VISIT_WORK + one.text.length / 16);
+      if (rest !== undefined) await rest;
+      const labels = labelsOf(one);
       if (labels === undefined) continue;
       if (part.isOutline && one.kind !== kindInOutline(labelValue(labels, METRIC_NAME), apply)) {
         continue;
       }
-      const rows = part.isOutline ? times.filter((atMs) => atMs < fullFromMs) : times;
-      const piece = { part, times: rows, series: one };
-      const key = labelsKey(labels);
-      const known = found.get(key);
-      if (known === undefined) found.set(key, { labels, pieces: [piece] });
-      else known.pieces.push(piece);
+      budget.charge(labelWork(labels) / 2);
+      const bytes = visit(labels, { part, times, series: one });
+      if (bytes === 0) continue;
+      // The text is counted already, and now stays.
+      listBytes -= textBytes(one.text);
+      keptBytes += HEAP_FACTOR * (textBytes(one.text) + bytes);
+      budget.hold(HEAP_FACTOR * bytes);
     }
+    budget.hold(-HEAP_FACTOR * listBytes);
+  };
+  for (const part of chosen) {
+    await budget.spend(PART_WORK);
+    let names = 0;
+    let rows: Float64Array | undefined;
+    const isAsked = (name: string): boolean => {
+      names++;
+      return fitsName(name);
+    };
+    for await (const { times, series } of part.find(isAsked)) {
+      rows ??= part.isOutline ? times.filter((atMs) => atMs < fullFromMs) : times;
+      await visitList(part, rows, series);
+    }
+    budget.charge(5 * names);
   }
+  budget.holdOnly(keptBytes);
+}
+
+/** All series that fit and have a part of this time. `check` is called with their number as it grows. */
+export async function findSeries(
+  parts: readonly SeriesPart[],
+  wanted: Wanted,
+  budget: QueryBudget,
+  check: (count: number) => void,
+): Promise<readonly FoundSeries[]> {
+  const found = new Map<string, { readonly labels: Labels; readonly pieces: Piece[] }>();
+  await visitSeries(parts, wanted, budget, (labels, piece) => {
+    // A digest, because the key itself would be a second copy of all labels.
+    const key = createHash('sha256').update(labelsKey(labels)).digest('base64');
+    const known = found.get(key);
+    if (known !== undefined) {
+      known.pieces.push(piece);
+      return PIECE_BYTES;
+    }
+    check(found.size + 1);
+    found.set(key, { labels, pieces: [piece] });
+    // The labels are slices of the text.
+    return PIECE_BYTES + 100 + 24 * labels.length;
+  });
   return [...found.values()];
 }
 
@@ -120,7 +197,7 @@ const samplesIn = ({ pieces }: FoundSeries): number =>
 export async function* storedSeries(
   found: readonly FoundSeries[],
   steps: number,
-  clock: Clock,
+  budget: QueryBudget,
 ): AsyncGenerator<readonly StoredSeries[]> {
   const total = found.reduce((sum, series) => sum + samplesIn(series), 0);
   if (total > SAMPLES_LIMIT) {
@@ -130,13 +207,14 @@ export async function* storedSeries(
   }
   for (let first = 0; first < found.length;) {
     let next = first;
-    for (let samples = 0; next < found.length; next++) {
-      samples += Math.max(samplesIn(found[next]!), steps, BATCH_SAMPLES / BATCH_SERIES);
-      if (next > first && samples > BATCH_SAMPLES) break;
+    for (let samples = 0; next < found.length && samples < BATCH_SAMPLES; next++) {
+      const size = Math.max(samplesIn(found[next]!), steps, labelWork(found[next]!.labels));
+      budget.charge(SAMPLE_WORK * size);
+      samples += size;
     }
+    await budget.spend(0);
     yield await readBatch(found.slice(first, next));
     first = next;
-    if (first < found.length) await wait(clock, 0);
   }
 }
 

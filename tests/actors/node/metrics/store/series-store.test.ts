@@ -39,7 +39,7 @@ describe('the store of series', () => {
     const { open, add, run } = createStoreFixture();
     const store = await open();
     const text = Array.from({ length: 50_001 }, (_, at) => `sent{n="${at}"} 1`).join('\n');
-    assert.equal(await run(add(store, START_MS, { text })), 1);
+    assert.equal(await run(add(store, START_MS, { text })), 0);
     const own = { key: 'own', isOwn: true, text: 'load 1' };
     assert.equal(await run(add(store, START_MS + PERIOD_MS, own)), 0);
   });
@@ -55,6 +55,35 @@ describe('the store of series', () => {
     assert.deepEqual(await found('pod'), [['pod', 'web']]);
     assert.deepEqual(await found(''), [['__name__', '', 'n', '', 'pod', '']]);
     await assert.rejects(found(), /more than 10000 series/);
+  });
+
+  it('reads back a large first row from its journal, and a large metric from its file', async () => {
+    const { open, add, run, clock } = createStoreFixture();
+    const lines = Array.from(
+      { length: 6_001 },
+      (_, at) => `sent{n="${at}",pad="${'x'.repeat(200)}"} 1`,
+    );
+    const countIn = async (store: Awaited<ReturnType<typeof open>>): Promise<number> => {
+      const { find } = createPeerAnswers({
+        store: async () => store,
+        description: () => undefined,
+        clock,
+      });
+      return (await run(find([[]], START_MS, START_MS, 'n'))).length;
+    };
+    const first = await open();
+    await run(add(first, START_MS, { text: lines.join('\n') }));
+    await run(first.close());
+    const second = await open();
+    assert.equal(await countIn(second), 6_001);
+    await run(add(second, START_MS + 3 * HOUR_MS, { text: lines[0]! }));
+    const lists: number[] = [];
+    const readFile = async (): Promise<void> => {
+      for await (const { series } of second.parts()[0]!.find(() => true)) lists.push(series.length);
+    };
+    await run(readFile());
+    assert.deepEqual(lists, [2_000, 2_000, 2_000, 1]);
+    assert.equal(await countIn(second), 6_001);
   });
 
   it('knows when a series has ended', async () => {
