@@ -3,6 +3,7 @@
 import type { Store } from '../../consensus/index.ts';
 import type { Clock } from '../../runtime/index.ts';
 import type { ExaminationParts } from '../node/doctor/examination.ts';
+import { proxyReport } from '../objects/ingress/proxy-report.ts';
 import { parsePeer, peersEnd, peersPrefix } from '../zone/admission/records.ts';
 import type { PeerRecord } from '../zone/admission/records.ts';
 import { troubleWith } from '../zone/backup/backup-schedule.ts';
@@ -37,4 +38,5 @@ export const examinationParts = (
   backup: () => troubleWith(store.view, clock.wallMs()),
   losses: () => hardLosses(objects.view, store.view, ties),
   rollbacks: () => pendingRollbacks(store.view),
+  proxy: () => proxyReport(objects.view, store.view),
 });

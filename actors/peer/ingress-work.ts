@@ -7,7 +7,7 @@ import { supervision } from './supervision.ts';
 
 export function spawnIngress(
   nodeName: string,
-  { system, mesh, objects }: OpenedParts,
+  { system, mesh, objects, store }: OpenedParts,
   { proxy, fronts, hasClusterAddresses, podNetwork }: Work,
   report: IngressOptions['report'],
 ): void {
@@ -23,6 +23,7 @@ export function spawnIngress(
   const options = {
     nodeName,
     view: objects.view,
+    store,
     mesh,
     proxy,
     frontOf,

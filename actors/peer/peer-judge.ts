@@ -10,6 +10,7 @@ import { writerLeaseRules } from '../node/containers/fencing/writer-lease.ts';
 import { foundingRule } from '../zone/duties/founder.ts';
 import { charterRules } from '../zone/federation/charter/record-rules.ts';
 import { followingRules, refuseAtCopy } from '../zone/federation/following/record-rules.ts';
+import { hostClaimsRule } from '../zone/ingress/claim-recording.ts';
 import { gatewayRule } from '../zone/ingress/gateway/definitions-founder.ts';
 import { snapshotRule } from '../zone/storage/snapshots/definitions-founder.ts';
 import { gatewayClassFounding } from '../zone/ingress/gateway/gateway-controller.ts';
@@ -95,6 +96,7 @@ export function createPeerJudge(parts: PeerJudgeParts): ProposalJudge {
       foundingRule(ingressClassFounding),
       foundingRule(gatewayClassFounding),
       gatewayRule,
+      hostClaimsRule,
       snapshotRule,
       levelRule,
       ...charterRules,

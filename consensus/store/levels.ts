@@ -44,6 +44,7 @@ export const LEVELS = [
       'unfenced-local-writers': 'Single writers with a local volume run without a lease.',
       'volume-schedules': 'Scheduled backups may include the data of volumes.',
       'port-order': 'The zone records the order in which ports of machines were claimed.',
+      'host-claims': 'The zone records who claimed the hosts and paths of its proxy first.',
       'duty-lease-change': 'The holder of a duty may move its lock to a longer or shorter lease.',
     },
   },

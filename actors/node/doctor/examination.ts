@@ -10,6 +10,7 @@ import { findCondition } from '../../kinds/meta/conditions.ts';
 import { qualifiedName } from '../../kinds/meta/meta.ts';
 import { REACHED } from '../../kinds/skein/alert-receiver.ts';
 import { authorityProblem } from '../../objects/ingress/acme-authority.ts';
+import type { ProxyReport } from '../../objects/ingress/proxy-report.ts';
 import { closedNodes, closedPorts } from '../../objects/ingress/ingress-standing.ts';
 import type { ClosedNode } from '../../objects/ingress/ingress-standing.ts';
 import type { ObjectView } from '../../objects/objects.ts';
@@ -77,6 +78,7 @@ export interface Examination {
   readonly closedNodes?: readonly ClosedNode[];
   /** Why authorities are not asked for certificates, although somebody named them. */
   readonly unasked?: readonly string[];
+  readonly proxy?: ProxyReport | undefined;
   /** Volumes for a single node whose node is lost, and may still write. */
   readonly heldVolumes?: readonly {
     readonly volume: string;
@@ -143,6 +145,7 @@ export interface ExaminationParts {
   readonly backup?: () => BackupTrouble | undefined;
   readonly losses?: () => readonly HardLoss[];
   readonly rollbacks?: () => readonly PendingRollback[];
+  readonly proxy?: () => ProxyReport;
 }
 
 export async function examine({
@@ -154,6 +157,7 @@ export async function examine({
   backup,
   losses,
   rollbacks,
+  proxy,
 }: ExaminationParts): Promise<Examination> {
   const ask = async ({ peer }: Member): Promise<Examined | Silence> => {
     const askedMs = clock.wallMs();
@@ -192,6 +196,7 @@ export async function examine({
     servers: extensionServers(view),
     closedNodes: [...closedNodes(view.list('Node')), ...closedPorts(view.list('Node'))],
     unasked: view.list('IngressClass').flatMap((one) => authorityProblem(one) ?? []),
+    proxy: proxy?.(),
     heldVolumes: heldVolumes(view),
     volumeTypes: mountedTypes(view),
     waiting: waitingWriters(view),

@@ -2,8 +2,11 @@
 
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import type { Secret } from 'kubernetes-types/core/v1.d.ts';
+import type { RouteOwner } from './http-routes.ts';
 
 export interface Certificate {
+  /** The Ingress or Gateway that names it. */
+  readonly owner: RouteOwner;
   /** NAMESPACE/NAME of its Secret. */
   readonly secret: string;
   /** Where machines listen for those whom it is shown to. */

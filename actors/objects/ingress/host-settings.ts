@@ -1,6 +1,11 @@
 // Applies the settings of a host, such as the redirect to HTTPS, to the routes of all Ingresses that serve it. Pure.
+//
+// A setting reaches the routes of another namespace only if its own namespace claimed the host earlier.
 
-import type { HttpRoute, RouteProblem } from './http-routes.ts';
+import type { Claims } from './claims.ts';
+import type { HostOwners } from './host-owners.ts';
+import { ownerKey, ownerName, wildcardOf } from './http-routes.ts';
+import type { HttpRoute, RouteOwner, RouteProblem } from './http-routes.ts';
 import type { RouteSettings } from './route-settings.ts';
 
 /** Solvers such as cert-manager's answer here over plain HTTP, in an Ingress of their own. */
@@ -8,44 +13,83 @@ const ACME_PATH = '/.well-known/acme-challenge/';
 
 /** What one Ingress says about whole hosts. */
 export interface HostSettings {
-  /** NAMESPACE/NAME. */
-  readonly ingress: string;
+  readonly owner: RouteOwner;
   /** The hosts of its rules. */
   readonly hosts: readonly string[];
   readonly tlsHosts: readonly string[];
+  /** The settings of a canary are ignored. */
+  readonly isCanary: boolean;
   readonly home: string | undefined;
   /** Unsupported annotations that restrict access to the whole host. */
   readonly guards: readonly string[];
 }
 
-/** Whether one of these names, of which some have a star for their first label, is for the host. */
-export const isAmong = (names: readonly string[], host: string): boolean =>
-  names.includes(host) || names.includes(host.replace(/^[^.]+/, '*'));
+interface Setting {
+  readonly from: HostSettings;
+  /** It reaches the namespaces whose tickets for the host are higher. */
+  readonly ticket: number;
+}
 
-/** `all` has the oldest Ingress first. The function that is returned adds to `problems`. */
-export function withHostSettings(
+type SettingName = 'tls' | 'home' | 'guard';
+
+export interface AppliedHostSettings {
+  /** Adds to the problems where a route is closed by another Ingress. */
+  readonly complete: (route: HttpRoute) => HttpRoute;
+  readonly tlsHosts: readonly string[];
+}
+
+/** `all` has the oldest Ingress first. */
+export function applyHostSettings(
   all: readonly HostSettings[],
+  claims: Claims,
+  owners: HostOwners,
   problems: RouteProblem[],
-): (route: HttpRoute) => HttpRoute {
-  const tlsHosts = [...new Set(all.flatMap((one) => one.tlsHosts))];
-  const homes = all.filter(({ home }) => home !== undefined);
-  const guarded = all.filter(({ guards }) => guards.length > 0);
-  const tlsOf = ({ host, path, settings }: HttpRoute): RouteSettings => {
-    if (settings.isTlsOnly !== undefined || path.path.startsWith(ACME_PATH)) return {};
-    if (isAmong(tlsHosts, host)) return { isTlsOnly: true };
-    const tlsOnlyHosts = tlsHosts.filter((name) => host === '' || isAmong([host], name));
-    return tlsOnlyHosts.length === 0 ? {} : { tlsOnlyHosts };
+): AppliedHostSettings {
+  const earliest = new Map<string, Setting>();
+  const ofNamespaces = new Map<string, HostSettings>();
+  const tlsHosts = new Set<string>();
+  const add = (from: HostSettings, name: SettingName, host: string): void => {
+    if (host === '') return;
+    const { namespace } = from.owner;
+    const [key, place] = [`${name} ${host}`, { port: 80, host }];
+    const claim = claims.declare(namespace, `${ownerKey(from.owner)} ${key}`);
+    if (claim.isInherited) claim.take();
+    const ticket = claim.isInherited ? -Infinity : owners.ticketOf(namespace, place);
+    if (ticket < (earliest.get(key)?.ticket ?? Infinity)) earliest.set(key, { from, ticket });
+    if (!ofNamespaces.has(`${namespace} ${key}`)) ofNamespaces.set(`${namespace} ${key}`, from);
+    const mayRedirect = claim.isInherited || owners.rivalOf(namespace, place) === undefined;
+    if (name === 'tls' && mayRedirect) tlsHosts.add(host);
   };
-  return (route) => {
+  for (const one of all.filter(({ isCanary }) => !isCanary)) {
+    for (const host of one.tlsHosts) add(one, 'tls', host);
+    for (const host of one.home === undefined ? [] : one.hosts) add(one, 'home', host);
+    for (const host of one.guards.length === 0 ? [] : one.hosts) add(one, 'guard', host);
+  }
+  const find = (route: HttpRoute, name: SettingName, host: string): HostSettings | undefined => {
+    const [key, { namespace }] = [`${name} ${host}`, route.owner];
+    const first = earliest.get(key);
+    if (first === undefined) return undefined;
+    const reaches = first.ticket < owners.ticketOf(namespace, route);
+    return reaches ? first.from : ofNamespaces.get(`${namespace} ${key}`);
+  };
+  const wider = new Set([...tlsHosts].flatMap((host) => [wildcardOf(host), '']));
+  const tlsOf = (route: HttpRoute): RouteSettings => {
+    const { host, path, settings } = route;
+    if (settings.isTlsOnly !== undefined || path.path.startsWith(ACME_PATH)) return {};
+    if (find(route, 'tls', host) ?? find(route, 'tls', wildcardOf(host)))
+      return { isTlsOnly: true };
+    return wider.has(host) ? { isTlsByHost: true } : {};
+  };
+  const complete = (route: HttpRoute): HttpRoute => {
     const { host, owner, settings } = route;
-    const isOfHost = ({ hosts }: HostSettings): boolean => host !== '' && hosts.includes(host);
-    const home = settings.home ?? homes.find(isOfHost)?.home;
-    const guard = settings.answer === undefined ? guarded.find(isOfHost) : undefined;
+    const home = settings.home ?? find(route, 'home', host)?.home;
+    const guard = settings.answer === undefined ? find(route, 'guard', host) : undefined;
     if (guard !== undefined) {
-      const message = `${host} answers 503: Ingress ${guard.ingress} restricts the whole host with ${guard.guards.join(', ')}, which is not supported`;
+      const message = `${host} answers 503: ${ownerName(guard.owner)} restricts the whole host with ${guard.guards.join(', ')}, which is not supported`;
       problems.push({ owner, reason: 'Closed', message });
     }
     const added = { ...(home !== undefined && { home }), ...(guard && { answer: 503 }) };
     return { ...route, settings: { ...settings, ...tlsOf(route), ...added } };
   };
+  return { complete, tlsHosts: [...tlsHosts] };
 }

@@ -1,6 +1,4 @@
-// The table of HTTP routes: which host and path lead to which Services, in the order in which they count. Pure.
-//
-//   Ingresses --> candidates, the oldest first --arranged--> hosts, each with its routes, and what is wrong
+// The types of the table of HTTP routes: which host and path route to which Services. Pure.
 
 import type { Certificate } from './certificates.ts';
 import type { RouteSettings } from './route-settings.ts';
@@ -22,10 +20,15 @@ export interface HttpBackend {
 
 /** The object that somebody wrote. */
 export interface RouteOwner {
-  readonly kind: 'Ingress' | 'HTTPRoute' | 'GRPCRoute' | 'TLSRoute' | 'TCPRoute';
+  readonly kind: 'Ingress' | 'Gateway' | 'HTTPRoute' | 'GRPCRoute' | 'TLSRoute' | 'TCPRoute';
   readonly namespace: string;
   readonly name: string;
 }
+
+export const ownerKey = ({ kind, namespace, name }: RouteOwner): string =>
+  `${kind}/${namespace}/${name}`;
+export const ownerName = ({ kind, namespace, name }: RouteOwner): string =>
+  `${kind} ${namespace}/${name}`;
 
 /** What a request must have beside its path. */
 export interface RequestCondition {
@@ -39,6 +42,8 @@ export interface RequestCondition {
 
 export interface HttpRoute {
   readonly owner: RouteOwner;
+  /** The namespace of the Gateway that the route is attached to. */
+  readonly gatewayNamespace?: string;
   /** That of its door. */
   readonly port: number;
   /**
@@ -79,8 +84,16 @@ export interface HostPlace {
   readonly host: string;
 }
 
-export const isSamePlace = (a: HostPlace, b: HostPlace): boolean =>
-  a.port === b.port && a.host === b.host;
+export const placeKey = ({ port, host }: HostPlace): string => `${port} ${host}`;
+
+/** The wildcard that stands for a host's first label. */
+export const wildcardOf = (host: string): string => host.replace(/^[^.]+/, '*');
+
+/** The lookbehind keeps the cost linear in a long run of slashes. */
+export const withoutEndSlashes = (path: string): string => path.replace(/(?<!\/)\/+$/, '');
+
+/** HAProxy reads its maps in pieces of 16 kB, and would take the rest of a longer path for another entry. */
+export const PATH_LIMIT = 4_000;
 
 export interface HostRoutes extends HostPlace {
   /** The first that matches counts. */
@@ -93,6 +106,10 @@ export interface RouteProblem {
   /** One CamelCase word. */
   readonly reason: string;
   readonly message: string;
+  /** NAMESPACE/NAME of the Gateway, if the problem concerns only this parent of a route. */
+  readonly parent?: string;
+  /** The route is served at other hosts of that parent. */
+  readonly isPartial?: boolean;
 }
 
 export interface HttpRoutes {
@@ -103,60 +120,15 @@ export interface HttpRoutes {
   readonly fallback: HttpRoute | undefined;
   readonly streams: readonly StreamRoute[];
   readonly certificates: readonly Certificate[];
+  /** The hosts and wildcards that routes with `isTlsByHost` redirect to HTTPS. */
+  readonly tlsHosts: readonly string[];
   readonly problems: readonly RouteProblem[];
 }
+
+export const TLS_PORT = 443;
 
 /** The ports of Ingresses. */
 export const USUAL_DOORS: readonly Door[] = [
   { port: 80, shown: 80, type: 'http' },
-  { port: 443, shown: 443, type: 'https' },
+  { port: TLS_PORT, shown: TLS_PORT, type: 'https' },
 ];
-
-/**
- * Sorts routes into their hosts. Of two for the same requests, the first counts, and the other is a problem. The hosts of
- * `places` are there without routes, too.
- */
-export function arranged(
-  candidates: readonly HttpRoute[],
-  places: readonly HostPlace[] = [],
-): Pick<HttpRoutes, 'hosts' | 'problems'> {
-  const siteOf = ({ port, host }: HostPlace): string => `${port} ${host}`;
-  const hosts = new Map(places.map((place) => [siteOf(place), new Map<string, HttpRoute>()]));
-  const problems: RouteProblem[] = [];
-  for (const route of candidates) {
-    const { port, path, conditions = [], owner } = route;
-    const site = siteOf(route);
-    const routes = hosts.get(site) ?? new Map<string, HttpRoute>();
-    hosts.set(site, routes);
-    const place = JSON.stringify([path, conditions]);
-    const first = routes.get(place);
-    if (first === undefined) routes.set(place, route);
-    // Who owns a route of a Gateway reads it in its status, and nobody needs to be told for each port.
-    else if (owner.kind === 'Ingress' && port === USUAL_DOORS[0]!.port) {
-      problems.push({ owner, reason: 'PathTaken', message: takenBy(route, first) });
-    }
-  }
-  return {
-    hosts: [...hosts]
-      .map(([site, routes]) => {
-        const [port, host] = site.split(' ') as [string, string];
-        return { port: Number(port), host, routes: [...routes.values()].sort(byPrecision) };
-      })
-      .sort((a, b) => a.port - b.port || (a.host < b.host ? -1 : 1)),
-    problems,
-  };
-}
-
-const takenBy = ({ host, path }: HttpRoute, { owner }: HttpRoute): string =>
-  `${host === '' ? 'any host' : host} with the path ${path.path} belongs to ${owner.kind} ${owner.namespace}/${owner.name}, which is older`;
-
-const countOf = ({ conditions = [] }: HttpRoute, type: RequestCondition['type']): number =>
-  conditions.filter((condition) => condition.type === type).length;
-
-/** Exact paths first, then longer ones, then those with more conditions. */
-const byPrecision = (a: HttpRoute, b: HttpRoute): number =>
-  Number(b.path.type === 'exact') - Number(a.path.type === 'exact') ||
-  b.path.path.length - a.path.path.length ||
-  countOf(b, 'method') - countOf(a, 'method') ||
-  countOf(b, 'header') - countOf(a, 'header') ||
-  countOf(b, 'query') - countOf(a, 'query');

@@ -2,101 +2,62 @@
 
 import type { HTTPIngressPath, IngressBackend } from 'kubernetes-types/networking/v1.d.ts';
 import type { Stored } from '../../kinds/kinds.ts';
-import { servedClassOf } from './ingress-classes.ts';
 import type { ObjectView } from '../objects.ts';
+import { certificateEntries, SECTION_ENTRIES, textEntries } from './budget.ts';
+import type { Expense } from './budget.ts';
 import { pemOf } from './certificates.ts';
 import type { Certificate } from './certificates.ts';
-import { withHostSettings } from './host-settings.ts';
+import { refuseReserved } from './host-owners.ts';
 import type { HostSettings } from './host-settings.ts';
-import { HOST_GUARDS } from './unsupported-guards.ts';
+import { PATH_LIMIT, TLS_PORT, USUAL_DOORS, withoutEndSlashes } from './http-routes.ts';
+import type { HttpBackend, HttpRoute, PathMatch, RouteOwner, RouteProblem } from './http-routes.ts';
 import { readAnnotations } from './nginx-annotations.ts';
 import type { AnnotatedSettings } from './nginx-annotations.ts';
+import type { Reservations } from './reservations.ts';
 import type { PathChange, RouteSettings } from './route-settings.ts';
-import { USUAL_DOORS } from './http-routes.ts';
-import type { HttpBackend, HttpRoute, PathMatch, RouteOwner, RouteProblem } from './http-routes.ts';
+import { HOST_GUARDS } from './unsupported-guards.ts';
 
 type View = Pick<ObjectView, 'get' | 'list'>;
 
-/** What all Ingresses want that this cluster serves, the oldest first. */
-export interface IngressTable {
+/** What one Ingress asks for, regardless of other objects. */
+export interface ReadIngress extends Expense, HostSettings {
+  /** At port 80 only. */
   readonly routes: readonly HttpRoute[];
+  /** An Ingress without rules answers for all that no other does. */
   readonly fallback: HttpRoute | undefined;
   readonly certificates: readonly Certificate[];
   readonly problems: readonly RouteProblem[];
 }
 
-export function readIngresses(view: View): IngressTable {
-  const ingresses = view
-    .list('Ingress')
-    .filter((ingress) => servedClassOf(ingress, view) !== undefined)
-    .sort(byAge);
-  const problems: RouteProblem[] = [];
-  const read = ingresses.map((ingress) => readIngress(ingress, view, problems));
-  const completed = withHostSettings(
-    read.flatMap(({ shared }) => shared ?? []),
-    problems,
-  );
-  const fallbacks = read.flatMap(({ fallback }) => fallback ?? []);
-  return {
-    routes: read.flatMap(({ routes }) =>
-      routes.map(completed).flatMap((route) => USUAL_DOORS.map(({ port }) => ({ ...route, port }))),
-    ),
-    fallback: fallbacks[0] && completed(fallbacks[0]),
-    certificates: read.flatMap(({ certificates }) => certificates),
-    problems: [...problems, ...fallbacks.slice(1).map(secondFallback)],
-  };
-}
-
-const byAge = (a: Stored<'Ingress'>, b: Stored<'Ingress'>): number =>
-  ageOf(a) < ageOf(b) ? -1 : 1;
-const ageOf = ({ metadata }: Stored<'Ingress'>): string =>
-  `${metadata?.creationTimestamp ?? ''} ${metadata?.namespace}/${metadata?.name}`;
-
-const secondFallback = ({ owner }: HttpRoute): RouteProblem => ({
-  owner,
-  reason: 'DefaultTaken',
-  message: 'an older Ingress has the default backend of all hosts',
-});
-
-interface ReadIngress {
-  readonly routes: readonly HttpRoute[];
-  /** An Ingress without rules answers for all that no other does. */
-  readonly fallback?: HttpRoute;
-  readonly shared?: HostSettings;
-  readonly certificates: readonly Certificate[];
-}
-
-function readIngress(
+/** Hosts that are reserved for other namespaces are left out. */
+export function readIngress(
   ingress: Stored<'Ingress'>,
   view: View,
-  problems: RouteProblem[],
+  reservations: Reservations,
 ): ReadIngress {
   const { namespace = '', name = '', annotations } = ingress.metadata ?? {};
-  const { rules = [], tls = [], defaultBackend } = ingress.spec ?? {};
+  const { rules: allRules = [], tls = [], defaultBackend } = ingress.spec ?? {};
   const owner: RouteOwner = { kind: 'Ingress', namespace, name };
-  const report = (reason: string, message: string): void =>
-    void problems.push({ owner, reason, message });
+  const problems: RouteProblem[] = [];
+  const report: Report = (reason, message) => void problems.push({ owner, reason, message });
+  const isAllowed = (host: string): boolean => {
+    const refusal = refuseReserved(reservations, [namespace], host);
+    if (refusal !== undefined) report(refusal.reason, refusal.message);
+    return refusal === undefined;
+  };
   const annotated = readAnnotations(annotations);
   reportAnnotations(annotated, report);
-  const certificates = certificatesOf(ingress, view, report);
-  if (annotated.isCanary) {
-    report(
-      'CanaryNotServed',
-      'canaries are not supported, so this Ingress gets no requests: use an HTTPRoute with weights',
-    );
-    return { routes: [], certificates };
-  }
+  const rules = allRules.filter(({ host = '' }) => isAllowed(host));
   const hosts = [...new Set(rules.map(({ host = '' }) => host))];
-  const shared: HostSettings = {
-    ingress: `${namespace}/${name}`,
-    hosts,
-    // Also while the Secret is missing: that is no reason to serve the host in clear text.
-    tlsHosts: tls
-      .flatMap(({ hosts: named = [] }) => (named.length > 0 ? named : hosts))
-      .filter((host) => host !== ''),
-    home: annotated.settings.home,
-    guards: annotated.missingGuards.filter((guard) => HOST_GUARDS.includes(guard)),
-  };
+  // An entry without hosts is for those of the rules. The empty host stands for all that have no other certificate.
+  const unnamed = allRules.length === 0 ? [''] : hosts;
+  const secured = tls.map(({ hosts: named = [], secretName = '' }) => ({
+    secretName,
+    hosts: named.length === 0 ? unnamed : named.filter(isAllowed),
+  }));
+  const certificates = certificatesOf(owner, secured, view, report);
+  // Also while the Secret is missing: that is no reason to serve the host in clear text.
+  const tlsHosts = [...new Set(secured.map((one) => one.hosts))].flat().filter(Boolean);
   // A certificate without hosts is the default one, and secures only the routes of its own Ingress.
   const hasDefaultCertificate = certificates.some((one) => one.hosts.includes(''));
   const route = (host: string, path: PathMatch, backend: IngressBackend): HttpRoute => {
@@ -105,31 +66,70 @@ function readIngress(
     const settings = settingsOf(annotated, path, hasDefaultCertificate && host === '');
     return { owner, port: 80, host, path, backends: 'problem' in found ? [] : [found], settings };
   };
-  const routes = rules.flatMap(({ host = '', http }) =>
+  const { isCanary } = annotated;
+  const paths = (isCanary ? [] : rules).flatMap(({ host = '', http }) =>
     (http?.paths ?? []).flatMap((given) => {
       const path = pathOf(given, annotated.hasPatterns);
       if (isUsable(path)) return [route(host, path, given.backend)];
-      report(
-        'PathNotUnderstood',
-        `no request has the path ${JSON.stringify(given.path?.slice(0, 100))}`,
-      );
+      const shown = JSON.stringify(given.path?.slice(0, 100));
+      report('PathNotUnderstood', `the path ${shown} is not served: ${PATH_RULE}`);
       return [];
     }),
   );
-  if (defaultBackend === undefined) return { routes, certificates, shared };
-  const rest = route('', { type: 'prefix', path: '/' }, defaultBackend);
-  if (rules.length === 0) return { routes, certificates, shared, fallback: rest };
-  // Beside rules, it answers for what their hosts have no path for.
-  const isWhole = (host: string): boolean =>
-    routes.some((one) => one.host === host && one.path.type === 'prefix' && one.path.path === '/');
-  const more = hosts.filter((host) => !isWhole(host)).map((host) => ({ ...rest, host }));
-  return { routes: [...routes, ...more], certificates, shared };
+  const rest = isCanary ? undefined : defaultBackend && route('', WHOLE, defaultBackend);
+  // Beside rules, the default backend answers for what their hosts have no path for.
+  const whole = new Set(
+    paths.filter(({ path }) => path.type === 'prefix' && path.path === '/').map(({ host }) => host),
+  );
+  const more = hosts.flatMap((host) => (rest && !whole.has(host) ? { ...rest, host } : []));
+  const routes = [...paths, ...more];
+  const fallback = allRules.length === 0 ? rest : undefined;
+  return {
+    owner,
+    routes,
+    fallback,
+    certificates,
+    problems,
+    hosts: isCanary ? [] : hosts,
+    tlsHosts,
+    isCanary,
+    home: annotated.settings.home,
+    guards: annotated.missingGuards.filter((guard) => HOST_GUARDS.includes(guard)),
+    entries:
+      routeEntries(fallback === undefined ? routes : [fallback], annotated) +
+      hosts.length +
+      2 * tlsHosts.length +
+      certificates.reduce((sum, { pem }) => sum + certificateEntries(pem), 0),
+  };
+}
+
+type Report = (reason: string, message: string) => void;
+
+const WHOLE: PathMatch = { type: 'prefix', path: '/' };
+
+function routeEntries(routes: readonly HttpRoute[], annotated: AnnotatedSettings): number {
+  const perRoute = USUAL_DOORS.length + textEntries([annotated.settings, annotated.rewriteTarget]);
+  const sections = new Set(
+    routes.map(({ backends: [first], path, settings: { rewrite } }) =>
+      [first?.service, first?.port, rewrite?.type === 'pattern' && path.path].join(),
+    ),
+  );
+  return routes.reduce(
+    (sum, { path }) => sum + perRoute + USUAL_DOORS.length * textEntries(path.path),
+    sections.size * SECTION_ENTRIES,
+  );
 }
 
 function reportAnnotations(
-  { idle, missingGuards }: AnnotatedSettings,
-  report: (reason: string, message: string) => void,
+  { idle, missingGuards, isCanary }: AnnotatedSettings,
+  report: Report,
 ): void {
+  if (isCanary) {
+    report(
+      'CanaryNotServed',
+      'canaries are not supported, so this Ingress gets no requests: use an HTTPRoute with weights',
+    );
+  }
   if (idle.length > 0) report('WithoutEffect', `annotations: ${idle.join('; ')}`);
   if (missingGuards.length === 0) return;
   report('Closed', `nobody gets in: there is no ${missingGuards.join(', ')} here to guard it`);
@@ -156,11 +156,10 @@ function pathOf({ path = '', pathType }: HTTPIngressPath, isPattern: boolean): P
   if (pathType === 'Exact') return { type: 'exact', path };
   if (isPattern) return { type: 'regex', path: path || '/' };
   const start = pathType === 'Prefix' ? path : path.replace(/\/\*$/, '/');
-  return { type: 'prefix', path: start.replace(/\/+$/, '') || '/' };
+  return { type: 'prefix', path: withoutEndSlashes(start) || '/' };
 }
 
-/** The proxy reads its files in pieces of 16 kB, and would take the rest of a longer path for another one. */
-const PATH_LIMIT = 4_000;
+const PATH_RULE = `it has spaces or control characters, more than ${PATH_LIMIT} characters, or is no regular expression`;
 
 /** Spaces and line breaks are never in a path, and would end a word or a line in the proxy's configuration. */
 function isUsable({ type, path }: PathMatch): boolean {
@@ -195,27 +194,22 @@ function backendOf(
     : { namespace, service: service.name, port: port.port, weight: 1 };
 }
 
-const TLS_PORT = 443;
-
-/** An entry without hosts is for those of the rules. */
 function certificatesOf(
-  { metadata, spec }: Stored<'Ingress'>,
+  owner: RouteOwner,
+  entries: readonly { readonly secretName: string; readonly hosts: readonly string[] }[],
   view: View,
-  report: (reason: string, message: string) => void,
+  report: Report,
 ): readonly Certificate[] {
-  const namespace = metadata?.namespace ?? '';
-  const ruled = new Set((spec?.rules ?? []).map(({ host = '' }) => host));
-  return (spec?.tls ?? []).flatMap(({ hosts: named = [], secretName = '' }) => {
+  const { namespace } = owner;
+  // Entries without hosts share one list, and only the first usable one would be shown.
+  const covered = new Set<readonly string[]>();
+  return entries.flatMap(({ hosts, secretName }) => {
     if (secretName === '') return [];
-    // The empty one stands for all that no other certificate is for.
-    const unnamed = ruled.size === 0 ? [''] : [...ruled];
-    const hosts = named.length === 0 ? unnamed : named;
     const secret = view.get('Secret', namespace, secretName);
     const found = secret === undefined ? { problem: 'does not exist' } : pemOf(secret);
-    if ('pem' in found) {
-      return [{ secret: `${namespace}/${secretName}`, port: TLS_PORT, hosts, pem: found.pem }];
-    }
-    report('CertificateMissing', `Secret ${secretName} ${found.problem}`);
-    return [];
+    if ('problem' in found) report('CertificateMissing', `Secret ${secretName} ${found.problem}`);
+    if ('problem' in found || covered.has(hosts)) return [];
+    covered.add(hosts);
+    return { owner, secret: `${namespace}/${secretName}`, port: TLS_PORT, hosts, pem: found.pem };
   });
 }

@@ -1,6 +1,7 @@
 // Reads the annotations of ingress-nginx that most Ingresses have. Pure.
 
 import { formatCidr, parseAddress, parseCidr } from '../../kinds/values/cidr.ts';
+import { PATH_LIMIT } from './http-routes.ts';
 import type {
   BackendProtocol,
   ClientLimits,
@@ -40,6 +41,9 @@ const PROTOCOLS: Readonly<Record<string, BackendProtocol>> = {
 
 const NGINX_BODY_LIMIT_BYTES = 1 << 20;
 const NGINX_BURST = 5;
+/** Counters last twice this many minutes, and HAProxy's timers end at 2^31 ms. */
+const BURST_LIMIT = 17_895;
+const REDIRECT_CODES: readonly string[] = ['301', '302', '303', '307', '308'];
 
 const UNITS: Readonly<Record<string, number>> = { '': 1, k: 1 << 10, m: 1 << 20, g: 1 << 30 };
 
@@ -53,9 +57,18 @@ const OPEN_TO_ALL = {
   maxAgeSeconds: 1_728_000,
 } as const satisfies CrossOrigin;
 
+/** Stored objects never change, so each is parsed once. */
+const cache = new WeakMap<object, AnnotatedSettings>();
+
 export function readAnnotations(
   annotations: Readonly<Record<string, string>> = {},
 ): AnnotatedSettings {
+  const found = cache.get(annotations) ?? parseAnnotations(annotations);
+  cache.set(annotations, found);
+  return found;
+}
+
+function parseAnnotations(annotations: Readonly<Record<string, string>>): AnnotatedSettings {
   const given = new Map(
     Object.entries(annotations)
       .filter(([name]) => name.startsWith(NGINX_PREFIX))
@@ -73,7 +86,7 @@ export function readAnnotations(
   const silences = [count('proxy-read-timeout'), count('proxy-send-timeout')];
   const answerSeconds = Math.max(...silences.map((seconds) => seconds ?? 0));
   const allowed = [...list('whitelist-source-range'), ...list('allowlist-source-range')];
-  const refused = list('denylist-source-range');
+  const refused = text('denylist-source-range', itemsOf) ?? [];
   const wrong = [...allowed, ...refused].filter((range) => rangeOf(range).length === 0);
   const crossOrigin = flag('enable-cors') === true ? crossOriginOf(reader) : undefined;
   const cookie = cookieOf(reader);
@@ -87,7 +100,7 @@ export function readAnnotations(
   const forcesTls = [
     isSet('force-ssl-redirect'),
     /^true$/i.test(given.get('ssl-passthrough') ?? ''),
-    annotations['kubernetes.io/ingress.allow-http'] === 'false',
+    /^(false|f|0)$/i.test(annotations['kubernetes.io/ingress.allow-http']?.trim() ?? ''),
   ].includes(true);
   const allowsHttp = flag('ssl-redirect') === false;
   const isTlsOnly = forcesTls ? true : allowsHttp ? false : undefined;
@@ -164,16 +177,22 @@ function createReader(given: ReadonlyMap<string, string>, idle: string[]): Reade
     count: (name) =>
       text(name, (value) => (/^\d{1,6}s?$/.test(value) ? parseInt(value) : undefined)),
     list: (name) =>
+      text(name, (value) => {
+        const items = itemsOf(value);
+        // Separators alone would otherwise mean no restriction.
+        return items.length === 0 && value !== '' ? undefined : items;
+      }) ?? [],
+    path: (name) =>
       text(name, (value) =>
-        value
-          .split(',')
-          .map((one) => one.trim())
-          .filter((one) => one !== ''),
-      ) ?? [],
-    path: (name) => text(name, (value) => (/^\/[^?\s]*$/.test(value) ? value : undefined)),
+        value.length <= PATH_LIMIT && /^\/[^?\s]*$/.test(value) ? value : undefined,
+      ),
     left: () => [...given.keys()].filter((name) => !read.has(name)),
   };
 }
+
+/** Commas, spaces and line breaks all separate the items of a list. */
+const itemsOf = (value: string): readonly string[] =>
+  value.split(/[\s,]+/).filter((item) => item !== '');
 
 const isPrintable = (value: string): boolean => !/\p{Cc}/u.test(value);
 
@@ -190,12 +209,14 @@ function bytesOf(value: string): number | undefined {
   return digits === undefined ? undefined : Number(digits) * UNITS[unit!.toLowerCase()]!;
 }
 
-function redirectOf({ text, count }: Reader): RouteSettings['redirect'] {
+function redirectOf({ text }: Reader): RouteSettings['redirect'] {
   const url = (value: string): string | undefined =>
     /^(https?:\/\/|\/)\S*$/.test(value) ? value : undefined;
   const [lasting, passing] = [text('permanent-redirect', url), text('temporal-redirect', url)];
-  const status = count('permanent-redirect-code') ?? 301;
-  const other = count('temporal-redirect-code') ?? 302;
+  const code = (value: string): number | undefined =>
+    REDIRECT_CODES.includes(value) ? Number(value) : undefined;
+  const status = text('permanent-redirect-code', code) ?? 301;
+  const other = text('temporal-redirect-code', code) ?? 302;
   if (passing !== undefined) return { url: passing, status: other };
   return lasting === undefined ? undefined : { url: lasting, status };
 }
@@ -203,7 +224,7 @@ function redirectOf({ text, count }: Reader): RouteSettings['redirect'] {
 /** Undefined if a value is invalid, since its default allows more. */
 function crossOriginOf({ text, flag, count, list, invalid }: Reader): CrossOrigin | undefined {
   const words = (value: string): string | undefined =>
-    /^[\w*,\s-]+$/.test(value) ? value : undefined;
+    /^[\w*,\s-]+$/.test(value) ? itemsOf(value).join(', ') || undefined : undefined;
   const origins = list('cors-allow-origin');
   const exposed = text('cors-expose-headers', words);
   const crossOrigin = {
@@ -223,7 +244,7 @@ function clientLimitsOf({ count, list }: Reader): ClientLimits | undefined {
     perMinute: count('limit-rpm') ?? 0,
     connections: count('limit-connections') ?? 0,
   };
-  const burst = count('limit-burst-multiplier') || NGINX_BURST;
+  const burst = Math.min(count('limit-burst-multiplier') || NGINX_BURST, BURST_LIMIT);
   const exemptSources = [...list('limit-whitelist'), ...list('limit-allowlist')].flatMap(rangeOf);
   return Object.values(limits).some(Boolean) ? { ...limits, burst, exemptSources } : undefined;
 }

@@ -73,8 +73,8 @@ export interface RouteSettings {
   readonly refusedSources?: readonly string[];
   /** Requests without TLS are sent to the same address with it. */
   readonly isTlsOnly?: boolean;
-  /** The same for only these hosts, of a route that serves many. A star stands for one label. */
-  readonly tlsOnlyHosts?: readonly string[];
+  /** The same for a route that serves many hosts, but only for the `tlsHosts` of the table. */
+  readonly isTlsByHost?: boolean;
   readonly clientLimits?: ClientLimits;
   readonly requestHeaders?: readonly HeaderChange[];
   readonly responseHeaders?: readonly HeaderChange[];

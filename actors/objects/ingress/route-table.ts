@@ -1,70 +1,194 @@
 // One table of everything that is answered by HTTP: Ingresses, and the routes of Gateways. Pure.
+//
+//   objects --read--> costs --budget--> claims of hosts --expanded--> routes, streams, certificates, problems
 
 import type { ObjectView } from '../objects.ts';
-import type { Certificate } from './certificates.ts';
-import { gatewayTable } from './gateway/gateway-routes.ts';
-import { arranged, isSamePlace, USUAL_DOORS } from './http-routes.ts';
-import type { Door, HostPlace, HttpRoute, HttpRoutes, RouteOwner } from './http-routes.ts';
-import { isAmong } from './host-settings.ts';
-import { readIngresses } from './ingress-routes.ts';
-import type { IngressTable } from './ingress-routes.ts';
+import { divideBudget } from './budget.ts';
+import type { Budget, Expense, NamespaceUsage } from './budget.ts';
+import { chooseCertificates } from './certificate-choice.ts';
+import { createClaims, NO_CLAIMS } from './claims.ts';
+import type { ClaimRecords, Tickets } from './claims.ts';
+import { sortByAge } from './gateway/gateway-kinds.ts';
+import { deepWildcard, readGateways } from './gateway/gateway-routes.ts';
+import type { ReadGateway, ReadGateways } from './gateway/gateway-routes.ts';
+import { claimGatewayHosts, gatewayTable } from './gateway/gateway-table.ts';
+import { createHostOwners } from './host-owners.ts';
+import { ownerKey, ownerName, placeKey, USUAL_DOORS, wildcardOf } from './http-routes.ts';
+import type {
+  Door,
+  HostPlace,
+  HostRoutes,
+  HttpRoute,
+  HttpRoutes,
+  RouteProblem,
+  StreamRoute,
+} from './http-routes.ts';
+import { servedClassOf } from './ingress-classes.ts';
+import { readIngress } from './ingress-routes.ts';
+import type { ReadIngress } from './ingress-routes.ts';
+import { claimIngressHosts, ingressTable } from './ingress-table.ts';
+import type { IngressTable } from './ingress-table.ts';
+import { readReservations, reservedFor } from './reservations.ts';
+import type { Reservations } from './reservations.ts';
+import { arrangeRoutes } from './route-order.ts';
+
+export interface RouteTable extends HttpRoutes, Pick<IngressTable, 'certifiableHosts'> {
+  /** By NAMESPACE/NAME. */
+  readonly gateways: ReadonlyMap<string, ReadGateway>;
+  readonly usage: readonly NamespaceUsage[];
+  /** The claims to record, by namespace. */
+  readonly tickets: ReadonlyMap<string, Tickets>;
+}
+
+type View = Pick<ObjectView, 'get' | 'list'>;
+
+interface ReadObjects {
+  readonly allIngresses: readonly ReadIngress[];
+  readonly read: ReadGateways;
+  readonly budget: Budget;
+}
+
+function readObjects(
+  view: View,
+  reservations: Reservations,
+  { inheritedUsage }: ClaimRecords,
+  node?: string,
+): ReadObjects {
+  const ours = view.list('Ingress').filter((one) => servedClassOf(one, view) !== undefined);
+  const allIngresses = sortByAge(ours, (one) => one).map((one) =>
+    readIngress(one, view, reservations),
+  );
+  const read = readGateways(view, node);
+  const expenses = [...read.gateways.values(), ...allIngresses, ...read.routes];
+  return { allIngresses, read, budget: divideBudget(expenses, inheritedUsage) };
+}
+
+/** What each namespace uses of the proxy's configuration. No route is expanded for this. */
+export const proxyUsage = (view: View, records: ClaimRecords): readonly NamespaceUsage[] =>
+  readObjects(view, readReservations(view), records).budget.usage;
 
 /** With `node`, Gateways that ask for addresses of other machines are left out. */
-export function httpRoutes(view: Pick<ObjectView, 'get' | 'list'>, node?: string): HttpRoutes {
-  const ingresses = readIngresses(view);
-  const gateways = gatewayTable(view, node);
-  const { hosts, problems } = arranged([...ingresses.routes, ...gateways.routes], gateways.places);
-  const hasIngresses = ingresses.routes.length > 0 || ingresses.fallback !== undefined;
-  const doors = [...(hasIngresses ? USUAL_DOORS : []), ...gateways.doors];
+export function httpRoutes(view: View, node?: string, records = NO_CLAIMS): RouteTable {
+  const claims = createClaims(records);
+  const reservations = readReservations(view);
+  const owners = createHostOwners(claims, reservations);
+  const { allIngresses, read, budget } = readObjects(view, reservations, records, node);
+  const allGateways = [...read.gateways.values()];
+  const fits = (expense: Expense): boolean => !budget.refused.has(expense);
+  const problems = [...budget.problems];
+
+  const served = allIngresses.filter(fits);
+  for (const ingress of served) claimIngressHosts(ingress, owners);
+  const claimed = claimGatewayHosts(allGateways.filter(fits), read.routes.filter(fits), owners);
+  const ingresses = ingressTable(served, claims, owners, problems);
+  const gateways = gatewayTable(claimed, view, claims, owners, problems);
+
+  const { fallback, tlsHosts, certifiableHosts } = ingresses;
+  const hasIngresses = ingresses.routes.length > 0 || fallback !== undefined;
+  const doors = distinctPorts([...(hasIngresses ? USUAL_DOORS : []), ...gateways.doors]);
+  const routes = [...ingresses.routes, ...gateways.routes];
+  const places = [...gateways.places, ...reservedPlaces(reservations, doors, routes)];
+  const hosts = arrangeRoutes(routes, places, claims, owners, problems);
+  const certificates = [...ingresses.certificates, ...gateways.certificates];
   return {
-    doors: distinctPorts(doors),
-    hosts,
-    fallback: ingresses.fallback,
-    streams: gateways.streams.filter((stream) => ownerBefore(ingresses, stream) === undefined),
-    certificates: distinctHosts([...ingresses.certificates, ...gateways.certificates]),
-    problems: [...ingresses.problems, ...problems],
+    doors,
+    hosts: hosts.map((host) => withoutForeignFallback(host, fallback, reservations)),
+    fallback,
+    streams: streamsBeside(ingresses, gateways.streams, problems),
+    certificates: chooseCertificates(certificates, hosts, claims, owners, problems),
+    tlsHosts,
+    problems: boundProblems(problems),
+    certifiableHosts,
+    gateways: read.gateways,
+    usage: budget.usage,
+    tickets: claims.next,
   };
 }
 
-/** An Ingress that has a certificate for its host goes before TLSRoutes, as it does before HTTPRoutes. */
-function ownerBefore(
-  { routes, certificates }: Pick<IngressTable, 'routes' | 'certificates'>,
-  stream: HostPlace,
-): RouteOwner | undefined {
-  const secured = certificates.flatMap(({ hosts }) => hosts);
-  return routes.find((one) => isSamePlace(one, stream) && isAmong(secured, one.host))?.owner;
+/** A reserved host has an entry even without routes, so that wider routes of other namespaces do not get its requests. */
+function reservedPlaces(
+  reservations: Reservations,
+  doors: readonly Door[],
+  routes: readonly HttpRoute[],
+): readonly HostPlace[] {
+  if (reservations.hosts.size === 0) return [];
+  const wildcards = new Set(routes.map(({ host }) => host.replace('**', '*')));
+  const usual = doors.filter(({ port }) => USUAL_DOORS.some((door) => door.port === port));
+  return [...reservations.hosts].flatMap(([host, namespace]) => {
+    const wildcard = wildcardOf(host);
+    const isCovered =
+      wildcard !== host &&
+      wildcards.has(wildcard) &&
+      reservedFor(reservations, wildcard) === namespace;
+    return isCovered ? [] : usual.map(({ port }) => ({ port, host: deepWildcard(host) }));
+  });
 }
 
-/** Which Ingress has the place of a stream, if any. Others are not read. */
-export function ingressBefore(
-  view: Pick<ObjectView, 'get' | 'list'>,
-  stream: HostPlace,
-): RouteOwner | undefined {
-  const rivals = view
-    .list('Ingress')
-    .filter(({ spec }) => (spec?.rules ?? []).some(({ host = '' }) => host === stream.host));
-  if (rivals.length === 0) return undefined;
-  const list = ((kind: 'Ingress') =>
-    kind === 'Ingress' ? rivals : view.list(kind)) as typeof view.list;
-  return ownerBefore(readIngresses({ get: view.get, list }), stream);
+/** At a reserved host, a path without a route gets 404 instead of another namespace's default backend. */
+function withoutForeignFallback(
+  site: HostRoutes,
+  fallback: HttpRoute | undefined,
+  reservations: Reservations,
+): HostRoutes {
+  const { port, host, routes } = site;
+  const namespace = reservedFor(reservations, host);
+  if (!fallback || namespace === undefined || namespace === fallback.owner.namespace) return site;
+  const isWhole = ({ path, conditions = [] }: HttpRoute): boolean =>
+    path.type === 'prefix' && path.path === '/' && conditions.length === 0;
+  if (routes.some(isWhole)) return site;
+  const notFound = { ...fallback, port, host, backends: [], settings: { answer: 404 } };
+  return { port, host, routes: [...routes, notFound] };
+}
+
+/** An Ingress that has a certificate for its host goes before TLSRoutes, as it does before HTTPRoutes. */
+function streamsBeside(
+  { routes, certificates }: IngressTable,
+  streams: readonly StreamRoute[],
+  problems: RouteProblem[],
+): readonly StreamRoute[] {
+  if (streams.length === 0) return streams;
+  const secured = new Set(
+    certificates.flatMap(({ owner, hosts }) => hosts.map((host) => `${owner.namespace} ${host}`)),
+  );
+  const holders = new Map(
+    routes
+      .filter(({ owner: { namespace }, host }) =>
+        [host, wildcardOf(host)].some((name) => secured.has(`${namespace} ${name}`)),
+      )
+      .map((route) => [placeKey(route), route.owner]),
+  );
+  const free = streams.filter((stream) => !holders.has(placeKey(stream)));
+  const partlyServed = new Set(free.map(({ owner }) => owner));
+  for (const { owner, ...place } of streams) {
+    const holder = holders.get(placeKey(place));
+    if (holder === undefined) continue;
+    const message = `${place.host} belongs to ${ownerName(holder)}, which has a certificate for it`;
+    problems.push({ owner, reason: 'HostnameTaken', message, isPartial: partlyServed.has(owner) });
+  }
+  return free;
 }
 
 /** One for HTTP and one for streams. */
 const distinctPorts = (doors: readonly Door[]): readonly Door[] =>
-  doors
-    .filter(
-      (door, i) => doors.findIndex((one) => one.port === door.port && one.type === door.type) === i,
-    )
-    .sort((a, b) => a.port - b.port);
+  [...new Map(doors.toReversed().map((door) => [`${door.port} ${door.type}`, door])).values()].sort(
+    (a, b) => a.port - b.port || (a.type < b.type ? -1 : 1),
+  );
 
-/** At each port, a host is shown one certificate: that of the oldest object. */
-function distinctHosts(certificates: readonly Certificate[]): readonly Certificate[] {
-  const taken = new Set<string>();
-  return certificates.flatMap((certificate) => {
-    const placeOf = (host: string): string => `${certificate.port} ${host}`;
-    const hosts = certificate.hosts.filter((host) => !taken.has(placeOf(host)));
-    for (const host of hosts) taken.add(placeOf(host));
-    return hosts.length === 0 ? [] : [{ ...certificate, hosts }];
+const PROBLEMS_PER_REASON_LIMIT = 5;
+const MESSAGE_LIMIT = 1_000;
+
+/** Each problem once, and only a few for each object, parent and reason. */
+function boundProblems(problems: readonly RouteProblem[]): readonly RouteProblem[] {
+  const told = new Map<string, string[]>();
+  return problems.flatMap((problem) => {
+    const key = `${ownerKey(problem.owner)} ${problem.parent} ${problem.reason}`;
+    const messages = told.get(key) ?? [];
+    told.set(key, messages);
+    if (messages.length === PROBLEMS_PER_REASON_LIMIT) return [];
+    const message = problem.message.slice(0, MESSAGE_LIMIT);
+    if (messages.includes(message)) return [];
+    messages.push(message);
+    return { ...problem, message };
   });
 }
 
@@ -76,7 +200,7 @@ export function routeOf(
   port = 80,
 ): HttpRoute | undefined {
   const name = host.toLowerCase();
-  const places = [name, name.replace(/^[^.]+/, '*'), ''];
+  const places = [name, wildcardOf(name), ''];
   const own = places
     .map((place) => hosts.find((one) => one.port === port && one.host === place))
     .find(Boolean);

@@ -3,9 +3,12 @@
 export const NGINX_PREFIX = 'nginx.ingress.kubernetes.io/';
 
 const NGINX_GUARDS = /^auth-(type|url|tls-secret)$/;
+/** Misspellings of the annotations that list source ranges. */
+const UNKNOWN_LISTS =
+  /^(?!(whitelist|allowlist|denylist)-source-range$|limit-).*((white|allow|deny|black|block)[-_]?list|source[-_]?range)/i;
 /** Directives that refuse or divert requests. A snippet that only sets headers, for example, has none. */
 const SNIPPET_GUARDS =
-  /(^|[;{}"])\s*(deny|internal|rewrite|return\s+["']?([345]|http)\w*|auth_\w+|limit_(except|req|conn)|ssl_verify_client|(access|rewrite)_by_lua\w*|SecRuleEngine\s+On)\b/im;
+  /(^|[;{}"])[ \t]*(deny|internal|rewrite|return\s+["']?([345]|http)\w*|auth_\w+|limit_(except|req|conn)|ssl_verify_client|(access|rewrite)_by_lua\w*|SecRuleEngine\s+On)\b/im;
 const OTHER_CONTROLLERS =
   /(^|\.)(ingress\.kubernetes\.io|haproxy\.(org|com)|haproxy-ingress\.github\.io|nginx\.(org|com)|konghq\.com)\//;
 const OTHER_GUARDS =
@@ -23,7 +26,7 @@ export const unsupportedGuards = (annotations: Readonly<Record<string, string>>)
     const isGuard = /-snippets?$/.test(name)
       ? SNIPPET_GUARDS.test(value)
       : isForeign
-        ? OTHER_GUARDS.test(key) && !['', 'none'].includes(value)
-        : NGINX_GUARDS.test(name);
+        ? OTHER_GUARDS.test(key) && !['', 'none'].includes(value.trim())
+        : NGINX_GUARDS.test(name) || UNKNOWN_LISTS.test(name);
     return isGuard ? [name] : [];
   });

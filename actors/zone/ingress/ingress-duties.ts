@@ -2,6 +2,7 @@
 
 import type { Store } from '../../../consensus/index.ts';
 import { createPortWatch } from '../../objects/network/port-watch.ts';
+import { createRouteWatch } from '../../objects/ingress/route-watch.ts';
 import type { Objects } from '../../objects/objects.ts';
 import { controllerDuty } from '../duties/controller-actor.ts';
 import type { DutyDefinition } from '../duties/duty.ts';
@@ -15,18 +16,21 @@ import { ingressClassFounding } from './ingress-class-founding.ts';
 import { ingressNotes } from './ingress-notes.ts';
 import { ingressStatusController } from './ingress-status-controller.ts';
 
-export const ingressDuties = (
+export function ingressDuties(
   store: Pick<Store, 'view' | 'watch'>,
   objects: Objects,
   acme: AcmeClient | undefined,
-): readonly DutyDefinition[] => [
-  ...[
-    founder(ingressClassFounding, store.view),
-    ingressStatusController(createPortWatch(store, objects.view)),
-    ingressNotes(),
-    gatewayDefinitions(store.view),
-    gatewayController(store.view, createPortWatch(store, objects.view)),
-    gatewayServiceController(store),
-  ].map((controller) => controllerDuty(controller, objects)),
-  ...(acme === undefined ? [] : [acmeDuty(objects, acme)]),
-];
+): readonly DutyDefinition[] {
+  const routes = createRouteWatch(store, objects.view);
+  return [
+    ...[
+      founder(ingressClassFounding, store.view),
+      ingressStatusController(createPortWatch(store, objects.view), routes),
+      ingressNotes(routes),
+      gatewayDefinitions(store.view),
+      gatewayController(store, createPortWatch(store, objects.view), routes),
+      gatewayServiceController(store),
+    ].map((controller) => controllerDuty(controller, objects)),
+    ...(acme === undefined ? [] : [acmeDuty(objects, acme, routes)]),
+  ];
+}

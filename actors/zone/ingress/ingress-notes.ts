@@ -2,14 +2,14 @@
 
 import { authorityProblem } from '../../objects/ingress/acme-authority.ts';
 import { servedClassOf } from '../../objects/ingress/ingress-classes.ts';
-import type { RouteProblem } from '../../objects/ingress/http-routes.ts';
-import { httpRoutes } from '../../objects/ingress/route-table.ts';
+import type { RouteWatch } from '../../objects/ingress/route-watch.ts';
 import { answeringAddresses, closedNodes, toldOf } from '../../objects/ingress/ingress-standing.ts';
 import type { ObjectChange, ObjectView } from '../../objects/objects.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { sameValue } from '../../kinds/rules/field-rules.ts';
 import { NO_PLAN, parseWorkKey, workKey } from '../duties/controller.ts';
 import type { Controller, Moment, Note, Plan } from '../duties/controller.ts';
+import { ingressKeys, withRouteTable } from './table-keys.ts';
 
 /** The Services and Secrets of a new Ingress often come after it. */
 const PATIENCE_MS = 5_000;
@@ -31,16 +31,8 @@ function keysOf(
     );
     return next === undefined || next === old ? [] : view.list('Ingress').map(keyOf);
   }
-  if (kind === 'Ingress') {
-    const [next, old] = [object, previous].map((one) => asked(one as Stored<'Ingress'>));
-    return object === undefined || sameValue(next, old) ? [] : [workKey(key.namespace, key.name)];
-  }
-  // Something that an Ingress may lead to is gone.
-  if (object !== undefined) return [];
-  return view
-    .list('Ingress', key.namespace)
-    .filter(({ spec }) => JSON.stringify(spec).includes(`"${key.name}"`))
-    .map(keyOf);
+  const [next, old] = [object, previous].map((one) => asked(one as Stored<'Ingress'>));
+  return object === undefined || sameValue(next, old) ? [] : [workKey(key.namespace, key.name)];
 }
 
 const closureOf = (node: Stored<'Node'> | undefined): string | undefined =>
@@ -50,18 +42,7 @@ const closureOf = (node: Stored<'Node'> | undefined): string | undefined =>
 const asked = (ingress: Stored<'Ingress'> | undefined): unknown =>
   ingress && [ingress.spec ?? null, ingress.metadata?.annotations ?? null];
 
-/** The table is made once for each revision, whoever asks. */
-function createProblems(): (view: ObjectView) => readonly RouteProblem[] {
-  let last: { readonly revision: number; readonly problems: readonly RouteProblem[] } | undefined;
-  return (view) => {
-    const revision = view.revision();
-    if (last?.revision !== revision) last = { revision, problems: httpRoutes(view).problems };
-    return last.problems;
-  };
-}
-
-export function ingressNotes(): Controller {
-  const problemsOf = createProblems();
+export function ingressNotes(routes: RouteWatch): Controller {
   const reconcile = (view: ObjectView, key: string, { nowMs }: Moment): Plan => {
     const { namespace, name } = parseWorkKey(key);
     const about = view.get('Ingress', namespace, name);
@@ -81,8 +62,9 @@ export function ingressNotes(): Controller {
     return {
       writes: [],
       notes: [
-        ...problemsOf(view)
-          .filter(({ owner }) => owner.namespace === namespace && owner.name === name)
+        ...routes
+          .table()
+          .problemsOf({ kind: 'Ingress', namespace, name })
           .map(({ reason, message }) => note(reason, message)),
         ...(unasked === undefined ? [] : [note('CertificateNotAsked', unasked)]),
         ...(closed.length === 0
@@ -91,14 +73,14 @@ export function ingressNotes(): Controller {
       ],
     };
   };
-  return {
+  const controller: Controller = {
     name: 'ingress-notes',
     writes: {},
     awaits: ['Ingress'],
-    kinds: ['Ingress', 'IngressClass', 'Service', 'Secret', 'Node'],
+    kinds: ['Ingress', 'IngressClass', 'Node'],
     keysOf,
-    // Whoever takes over has nothing to repeat.
-    allKeys: () => [],
+    allKeys: (view) => view.list('Ingress').map(keyOf),
     reconcile,
   };
+  return withRouteTable(controller, routes, ingressKeys);
 }

@@ -2,12 +2,14 @@
 
 import { servedClassOf } from '../../objects/ingress/ingress-classes.ts';
 import { addressesFor, answersAt, portsOfOthers } from '../../objects/ingress/ingress-standing.ts';
+import type { RouteWatch } from '../../objects/ingress/route-watch.ts';
 import type { PortWatch } from '../../objects/network/port-watch.ts';
 import type { ObjectChange, ObjectView } from '../../objects/objects.ts';
 import { sameValue } from '../../kinds/rules/field-rules.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { NO_PLAN, parseWorkKey, workKey } from '../duties/controller.ts';
 import type { Controller, Plan } from '../duties/controller.ts';
+import { ingressKeys, withRouteTable } from './table-keys.ts';
 
 const keyOf = ({ metadata }: Stored<'Ingress'>): string =>
   workKey(metadata?.namespace, metadata?.name);
@@ -23,11 +25,12 @@ function keysOf(change: ObjectChange, view: ObjectView): readonly string[] {
   return sameValue(next, old) ? [] : allKeys(view);
 }
 
-function reconcile(view: ObjectView, key: string, ports: PortWatch): Plan {
+function reconcile(view: ObjectView, key: string, ports: PortWatch, routes: RouteWatch): Plan {
   const { namespace, name } = parseWorkKey(key);
   const ingress = view.get('Ingress', namespace, name);
   if (ingress === undefined || servedClassOf(ingress, view) === undefined) return NO_PLAN;
-  const nodes = view.list('Node');
+  const problems = routes.table().problemsOf({ kind: 'Ingress', namespace, name });
+  const nodes = problems.some(({ reason }) => reason === 'OverBudget') ? [] : view.list('Node');
   const port = (ingress.spec?.tls ?? []).length > 0 ? 443 : 80;
   const places = addressesFor(nodes, [port], portsOfOthers(nodes, ports.table())).map((ip) => ({
     ip,
@@ -37,13 +40,18 @@ function reconcile(view: ObjectView, key: string, ports: PortWatch): Plan {
   return { writes: [{ type: 'update', kind: 'Ingress', object: { ...ingress, status } }] };
 }
 
-export const ingressStatusController = (ports: PortWatch): Controller => ({
-  name: 'ingress-status',
-  writes: { Ingress: ['update-status'] },
-  awaits: ['Ingress'],
-  kinds: ['Ingress', 'IngressClass', 'Node'],
-  keysOf,
-  watchRecords: (view, concerned) => ports.watch(() => concerned(allKeys(view))),
-  allKeys,
-  reconcile: (view, key) => reconcile(view, key, ports),
-});
+export const ingressStatusController = (ports: PortWatch, routes: RouteWatch): Controller =>
+  withRouteTable(
+    {
+      name: 'ingress-status',
+      writes: { Ingress: ['update-status'] },
+      awaits: ['Ingress'],
+      kinds: ['Ingress', 'IngressClass', 'Node'],
+      keysOf,
+      watchRecords: (view, concerned) => ports.watch(() => concerned(allKeys(view))),
+      allKeys,
+      reconcile: (view, key) => reconcile(view, key, ports, routes),
+    },
+    routes,
+    ingressKeys,
+  );

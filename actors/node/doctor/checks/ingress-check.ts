@@ -1,6 +1,9 @@
-// Finds machines that should answer for Ingresses and do not.
+// Finds machines that should answer for Ingresses and do not, and namespaces that fill the proxy's configuration.
 
-import type { Check } from '../finding.ts';
+import { NAMESPACE_ENTRIES_LIMIT, TOTAL_ENTRIES_LIMIT } from '../../../objects/ingress/budget.ts';
+import type { ProxyReport } from '../../../objects/ingress/proxy-report.ts';
+import { RESERVED_HOSTS } from '../../../objects/ingress/reservations.ts';
+import type { Check, Finding } from '../finding.ts';
 
 const REMEDIES: Readonly<Record<string, string>> = {
   ProxyMissing: 'install the package haproxy there, version 2.6 or newer',
@@ -8,7 +11,7 @@ const REMEDIES: Readonly<Record<string, string>> = {
   PortForbidden: 'start the peer as root',
 };
 
-export const ingressCheck: Check = ({ closedNodes = [], unasked = [] }) => [
+export const ingressCheck: Check = ({ closedNodes = [], unasked = [], proxy }) => [
   ...closedNodes.map(({ node, reason, message, port }) => ({
     check: 'ingress',
     severity: 'fault' as const,
@@ -24,4 +27,43 @@ export const ingressCheck: Check = ({ closedNodes = [], unasked = [] }) => [
     sentence,
     remedy: 'kubectl annotate --overwrite ingressclass NAME ANNOTATION=VALUE',
   })),
+  ...(proxy === undefined ? [] : proxyFindings(proxy)),
 ];
+
+const NAMED_LIMIT = 5;
+const listed = (names: readonly string[]): string =>
+  names.slice(0, NAMED_LIMIT).join(', ') + (names.length > NAMED_LIMIT ? ' and others' : '');
+
+/** A namespace's own faults are notes: they do not make the cluster unhealthy. */
+function proxyFindings({ usage, rejected, invalidReservations }: ProxyReport): readonly Finding[] {
+  const findings: Finding[] = [];
+  const add = (severity: Finding['severity'], about: string, sentence: string, remedy: string) =>
+    findings.push({ check: 'ingress', severity, peers: [], about, sentence, remedy });
+  const total = usage.reduce((sum, { entries }) => sum + entries, 0);
+  const largest = usage.toSorted((a, b) => b.refused - a.refused || b.entries - a.entries);
+  const isFilling =
+    total > TOTAL_ENTRIES_LIMIT / 2 ||
+    usage.some(({ entries, refused }) => refused > 0 || entries > NAMESPACE_ENTRIES_LIMIT / 2);
+  if (isFilling) {
+    const users = largest.map(
+      ({ namespace, entries, refused }) =>
+        `${namespace} ${entries}${refused === 0 ? '' : ` (objects over its share: ${refused})`}`,
+    );
+    const sentence = `the proxy's configuration has ${total} of ${TOTAL_ENTRIES_LIMIT} entries: ${listed(users)}`;
+    add('note', 'budget', sentence, 'remove hosts, paths or matches in these namespaces');
+  }
+  if (rejected.length > 0) {
+    const sentence = `the proxy rejects parts of ${listed(rejected)}`;
+    add('note', 'rejected', sentence, 'the Events of these objects say why');
+  }
+  if (invalidReservations.length > 0) {
+    const sentence = `these reservations of hosts are not understood: ${listed(invalidReservations)}`;
+    add(
+      'fault',
+      'reservations',
+      sentence,
+      `write each host once in ${RESERVED_HOSTS}, as HOST=NAMESPACE`,
+    );
+  }
+  return findings;
+}

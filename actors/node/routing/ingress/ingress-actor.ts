@@ -3,19 +3,22 @@
 //   Ingress, class, Service, Secret --> routes --+
 //   slice, member, way to a pod -----> servers --+--> site --> proxy --done--> standing; what is refused is left out
 
-import type { Secret } from 'kubernetes-types/core/v1.d.ts';
 import type { Mesh } from '../../../../mesh/index.ts';
 import { unreachable } from '../../../../runtime/index.ts';
 import type { Actor, Context, Result, SkeinError } from '../../../../runtime/index.ts';
 import { CHALLENGES_SECRET, challengeAnswers } from '../../../objects/ingress/acme-challenges.ts';
+import { readClaimRecords } from '../../../objects/ingress/claims.ts';
+import { formatRejections } from '../../../objects/ingress/rejections.ts';
+import type { Rejection } from '../../../objects/ingress/rejections.ts';
+import { watchRouteInputs } from '../../../objects/ingress/route-watch.ts';
+import type { ClaimStore } from '../../../objects/ingress/route-watch.ts';
 import { httpRoutes } from '../../../objects/ingress/route-table.ts';
-import { GATEWAY_KINDS } from '../../../objects/ingress/gateway/gateway-kinds.ts';
 import type { HttpBackend, HttpRoutes } from '../../../objects/ingress/http-routes.ts';
 import { standingWithout } from '../../../objects/ingress/ingress-standing.ts';
 import type { IngressStanding } from '../../../objects/ingress/ingress-standing.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { addressesOfNode } from '../../../objects/network/machine-ports.ts';
-import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
 import { servicesOfChange } from '../../../objects/service-slices.ts';
 import { changesStanding, createKeptOutlook, standingOf } from '../kept-outlook.ts';
 import type { KeptOutlook } from '../kept-outlook.ts';
@@ -39,6 +42,7 @@ const LOOK_MS = 60_000;
 export interface IngressOptions extends Pick<ServerPlaces, 'frontOf'> {
   readonly nodeName: string;
   readonly view: ObjectView;
+  readonly store: ClaimStore;
   readonly mesh: Pick<Mesh, 'member' | 'memberNamed' | 'onMember'>;
   readonly ways?: PodWays | undefined;
   readonly proxy: HttpProxy;
@@ -58,12 +62,13 @@ interface IngressState extends IngressOptions {
   readonly news: News;
   /** By NAMESPACE/NAME of a Service, then by its port. */
   readonly servers: Map<string, Map<number, readonly ProxyServer[]>>;
-  /** What the proxy did not accept, as it is named in errors. */
-  readonly refused: Set<string>;
+  /** The marks of what the proxy did not accept, while some object still asks for it. */
+  refused: Set<string>;
+  rejections: readonly Rejection[];
   /** Ports that other programs have, with the reason for each. */
   readonly taken: Map<number, string>;
-  /** What was refused since this peer started: it is logged once. */
-  readonly logged: Set<string>;
+  /** Why the proxy last refused something. A port is tried again and again, and logged once. */
+  logged: string;
   readonly stops: readonly (() => void)[];
   routes: HttpRoutes | undefined;
   isSettling: boolean;
@@ -84,15 +89,6 @@ interface IngressState extends IngressOptions {
 
 /** Names the failure domain of a Node. */
 const ZONE_LABEL = 'topology.kubernetes.io/zone';
-
-const WATCHED = [
-  'Ingress',
-  'IngressClass',
-  'Service',
-  'Secret',
-  'EndpointSlice',
-  'Namespace',
-] as const;
 
 interface News {
   ofRoutes: boolean;
@@ -118,7 +114,8 @@ export const ingressActor: Actor<IngressMessage, IngressState, IngressOptions> =
       servers: new Map(),
       refused: new Set(),
       taken: new Map(),
-      logged: new Set(),
+      rejections: [],
+      logged: '',
       stops: [
         ...follow(options, news, noted),
         options.proxy.onEnd(() => ctx.self.tell({ type: 'ended' })),
@@ -170,16 +167,12 @@ export const ingressActor: Actor<IngressMessage, IngressState, IngressOptions> =
 };
 
 function follow(
-  { nodeName, view, mesh, ways }: IngressOptions,
+  { nodeName, view, store, mesh, ways }: IngressOptions,
   news: News,
   noted: () => void,
 ): readonly (() => void)[] {
-  const changed = (change: ObjectChange): void => {
-    if (change.kind === 'Secret' && !isRead(change)) return;
-    if (change.kind !== 'EndpointSlice') news.ofRoutes = true;
-    if (change.kind === 'EndpointSlice' || change.kind === 'Service') {
-      servicesOfChange(change).forEach((service) => news.services.add(service));
-    }
+  const ofRoutes = (): void => {
+    news.ofRoutes = true;
     noted();
   };
   const ofMembers = (): void => {
@@ -192,20 +185,22 @@ function follow(
       const [next, old] = [change.object, change.previous].map((one) =>
         addressesOfNode(one as Stored<'Node'>).join(),
       );
-      if (next !== old) changed(change);
+      if (next !== old) ofRoutes();
     }),
-    view.watch([...WATCHED, ...Object.values(GATEWAY_KINDS)], changed),
+    watchRouteInputs(store, view, ofRoutes),
+    view.watch(['Service', 'EndpointSlice'], (change) => {
+      servicesOfChange(change).forEach((service) => news.services.add(service));
+      noted();
+    }),
+    view.watch(['Secret'], ({ key }) => {
+      if (key.name === CHALLENGES_SECRET) noted();
+    }),
     mesh.onMember((event) => {
       if (changesStanding(event)) ofMembers();
     }),
     ...(ways === undefined ? [] : [ways.onChange(ofMembers)]),
   ];
 }
-
-/** Of all Secrets, those with certificates, and the one with answers to authorities. */
-const isRead = ({ key, object, previous }: ObjectChange): boolean =>
-  key.name === CHALLENGES_SECRET ||
-  [object, previous].some((secret) => 'tls.crt' in ((secret as Secret | undefined)?.data ?? {}));
 
 /** One that ends soon after its start would otherwise be started without a pause, and fill the log. */
 function ended(state: IngressState, ctx: Ctx): void {
@@ -225,7 +220,9 @@ function look(state: IngressState, ctx: Ctx): void {
 
 function serve(state: IngressState, ctx: Ctx): void {
   const { view, news, outlook, servers, proxy, refused } = state;
-  if (news.ofRoutes || state.routes === undefined) state.routes = httpRoutes(view, state.nodeName);
+  if (news.ofRoutes || state.routes === undefined) {
+    state.routes = httpRoutes(view, state.nodeName, readClaimRecords(state.store.view));
+  }
   if (news.ofMembers) outlook.renew();
   if (news.ofMembers || news.ofRoutes) servers.clear();
   for (const service of news.services) servers.delete(service);
@@ -234,7 +231,14 @@ function serve(state: IngressState, ctx: Ctx): void {
   state.isStale = false;
   if (state.routes.doors.length === 0) return rest(state, ctx);
   const answers = challengeAnswers(view);
-  const site = siteOf(state.routes, (backend) => known(state, backend), answers, refused);
+  const rejections: Rejection[] = [];
+  state.refused = new Set([...state.taken.keys()].map(doorMark));
+  const serversFor = (backend: HttpBackend): readonly ProxyServer[] => known(state, backend);
+  const site = siteOf(state.routes, serversFor, answers, refused, (mark, rejection) => {
+    state.refused.add(mark);
+    rejections.push(rejection);
+  });
+  state.rejections = rejections;
   state.isServing = true;
   state.mayRun = true;
   ctx.run(
@@ -269,22 +273,23 @@ function rest(state: IngressState, ctx: Ctx): void {
 function served(state: IngressState, outcome: Result<void>, ctx: Ctx): void {
   if (outcome.ok) {
     state.failures = 0;
-    const standing = state.taken.size === 0 ? ANSWERS : standingWithout(state.taken);
-    tell(state, state.mayRun ? standing : undefined);
+    tell(state, state.mayRun ? standingNow(state) : undefined);
     if (state.mayRun) ctx.after('look', LOOK_MS, { type: 'look' });
     return;
   }
   const { error } = outcome;
   const { refused } = error.details;
-  const port = typeof refused === 'string' ? doorOf(refused) : undefined;
-  if (port !== undefined) state.taken.set(port, error.message);
-  if (typeof refused === 'string' && !state.refused.has(refused)) {
-    // All others are served without it.
-    state.refused.add(refused);
-    if (!state.logged.has(refused)) {
+  const marks = typeof refused === 'string' ? refused.split('\n') : [];
+  for (const port of marks.flatMap((mark) => doorOf(mark) ?? [])) {
+    state.taken.set(port, error.message);
+  }
+  if (marks.some((mark) => !state.refused.has(mark))) {
+    // All others are served without them.
+    for (const mark of marks) state.refused.add(mark);
+    if (state.logged !== error.message) {
       ctx.log.warn('the proxy goes on without what it refuses', { why: error.message });
     }
-    state.logged.add(refused);
+    state.logged = error.message;
     state.isStale = true;
     return;
   }
@@ -322,6 +327,13 @@ const ANSWERS: IngressStanding = {
   reason: 'Answers',
   message: 'this machine answers for Ingresses',
 };
+
+function standingNow({ taken, rejections, view, nodeName }: IngressState): IngressStanding {
+  const standing = taken.size === 0 ? ANSWERS : standingWithout(taken);
+  if (rejections.length === 0) return standing;
+  const message = `${standing.message}; ${formatRejections(rejections, view, nodeName)}`;
+  return { ...standing, message };
+}
 
 const standingWithOld = ({ message }: SkeinError): IngressStanding => ({
   isReady: true,

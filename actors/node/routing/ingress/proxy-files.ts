@@ -1,10 +1,10 @@
 // The files of HAProxy: its configuration, the maps and the certificates that this names. Pure.
 
 import type { Door } from '../../../objects/ingress/http-routes.ts';
-import { quoted } from './proxy-lines.ts';
+import { mapFile, quoted } from './proxy-lines.ts';
 import { certificateFile, placeIn } from './proxy-site.ts';
 import { isStreamDoor, STREAM_DEFAULTS, streamParts, webSocket } from './proxy-streams.ts';
-import { hasExact, mapFile, slotName } from './proxy-update.ts';
+import { hasExact, MAPS, slotName } from './proxy-update.ts';
 import type { LoadedSection, LoadedSite } from './proxy-update.ts';
 
 /** Where a proxy listens and keeps its files. */
@@ -33,6 +33,9 @@ export const OWN_CERTIFICATE = 'own.pem';
 const OLD_LIFE = '1h';
 const LONGEST_SILENCE_SECONDS = 60;
 
+/** A line of a certificate list has room for 64 kB and 2,048 words. */
+const HOSTS_PER_LINE = 200;
+
 /** By name. */
 export function filesOf(site: LoadedSite, place: ProxyPlace): ReadonlyMap<string, string> {
   const { maps, certificates, doors } = site;
@@ -40,10 +43,13 @@ export function filesOf(site: LoadedSite, place: ProxyPlace): ReadonlyMap<string
   const listAt = (port: number): string => {
     const shown = certificates.filter((one) => one.port === port);
     const usual = shown.find(({ hosts }) => hosts.includes(''));
-    const lines = shown
-      .map(({ secret, hosts }) => [certificateFile(secret), ...hosts.filter((host) => host !== '')])
-      .filter((words) => words.length > 1)
-      .map((words) => words.join(' '));
+    const lines = shown.flatMap(({ secret, hosts }) => {
+      const named = hosts.filter((host) => host !== '');
+      return Array.from({ length: Math.ceil(named.length / HOSTS_PER_LINE) }, (_, i) => {
+        const some = named.slice(i * HOSTS_PER_LINE, (i + 1) * HOSTS_PER_LINE);
+        return `${certificateFile(secret)} ${some.join(' ')}`;
+      });
+    });
     const first = usual === undefined ? OWN_CERTIFICATE : certificateFile(usual.secret);
     return [`${first} !*`, ...lines, ''].join('\n');
   };
@@ -54,11 +60,11 @@ export function filesOf(site: LoadedSite, place: ProxyPlace): ReadonlyMap<string
     ...doors
       .filter(({ type }) => type === 'https' || type === 'tls')
       .map(({ port }) => [certificateList(port), listAt(port)] as const),
-    ...(['hosts', 'exact', 'prefix', 'challenges'] as const).map(
+    ...MAPS.map(
       (name) =>
         [
           mapFile(name),
-          Object.entries(maps[name])
+          Object.entries(maps[name] ?? {})
             .map(([key, value]) => `${key} ${value}\n`)
             .join(''),
         ] as const,
@@ -69,7 +75,10 @@ export function filesOf(site: LoadedSite, place: ProxyPlace): ReadonlyMap<string
 
 function configuration(site: LoadedSite, place: ProxyPlace): readonly string[] {
   const { user } = place;
-  const longest = Math.max(LONGEST_SILENCE_SECONDS, ...site.sections.map(silenceOf));
+  const longest = site.sections.reduce(
+    (most, section) => Math.max(most, silenceOf(section)),
+    LONGEST_SILENCE_SECONDS,
+  );
   return [
     'global',
     `  default-path origin ${quoted(place.directory)}`,
@@ -151,10 +160,11 @@ function portVariables(site: LoadedSite, { ports }: ProxyPlace): readonly string
   const isAsked = (name: string): boolean => lines.some((line) => line.includes(`var(${name})`));
   const doors = site.doors.filter(isWeb);
   const tls = doors.find(({ type }) => type === 'https');
+  const isPortAsked = isAsked('txn.port');
   // An empty text would be no text for HAProxy, which ends it.
   return [
     ...doors
-      .filter((door) => isAsked('txn.port') && portWords(door, ports) !== '')
+      .filter((door) => isPortAsked && portWords(door, ports) !== '')
       .map(
         (door) =>
           `http-request set-var-fmt(txn.port) "${portWords(door, ports)}" if { so_name ${door.port} }`,
@@ -239,7 +249,7 @@ function frontend(site: LoadedSite, place: ProxyPlace): readonly string[] {
   ];
 }
 
-function sectionText({ name, lines, serverWords, slots }: LoadedSection): readonly string[] {
+export function sectionText({ name, lines, serverWords, slots }: LoadedSection): readonly string[] {
   const server = (slot: LoadedSection['slots'][number], i: number): string => {
     const { address = '127.0.0.1', port = 1, weight = 1 } = slot ?? {};
     const at = address.includes(':') ? `[${address}]` : address;
@@ -247,14 +257,4 @@ function sectionText({ name, lines, serverWords, slots }: LoadedSection): readon
     return `server ${slotName(i)} ${at}:${port} weight ${weight}${serverWords}${state}`;
   };
   return [`backend ${name}`, ...[...lines, ...slots.map(server)].map((line) => `  ${line}`)];
-}
-
-/** What a proxy refuses with this line: the line itself if it helps to choose a section, else the section that it is in. */
-export function refusedAt(text: string, line: number): string | undefined {
-  const lines = text.split('\n');
-  const own = lines[line - 1]?.trim() ?? '';
-  if (/^(use_backend [^%\s]+ if|acl is-)/.test(own)) return own;
-  const heading = lines.slice(0, line).findLast((one) => /^\S/.test(one));
-  const name = /^backend (\S+)/.exec(heading ?? '')?.[1];
-  return name === 'nothing' ? undefined : name;
 }

@@ -11,8 +11,29 @@ import type {
   RouteSettings,
 } from '../../../objects/ingress/route-settings.ts';
 
-/** One word, whatever is in it. It must not have line breaks. */
-export const quoted = (text: string): string => `'${text.replaceAll("'", String.raw`'\''`)}'`;
+/** One word on one line, whatever is in it. */
+export const quoted = (text: string): string =>
+  `'${text
+    .replaceAll("'", String.raw`'\''`)
+    .replaceAll('\n', String.raw`'\n'`)
+    .replaceAll('\r', String.raw`'\r'`)
+    .replaceAll('\0', '\uFFFD')}'`;
+
+/** A match that takes more steps fails. Without a limit, a few expressions could stall HAProxy until its watchdog ends it. */
+const MATCH_STEPS_LIMIT = 100_000;
+
+/** A regular expression of a user. The empty group keeps it from setting a limit of its own. */
+export const patternWord = (pattern: string): string =>
+  quoted(`(*LIMIT_MATCH=${MATCH_STEPS_LIMIT})(?:)${pattern}`);
+
+/** The regular expressions by which a route is chosen. */
+export const patternsOf = ({ path, conditions = [] }: HttpRoute): readonly string[] => [
+  ...(path.type === 'regex' ? [`^${path.path}`] : []),
+  ...conditions.flatMap(({ isPattern, value }) => (isPattern ? [value] : [])),
+];
+
+/** The argument of a sample fetch, which HAProxy unquotes a second time. */
+const argument = (text: string): string => `"${text.replace(/["\\]/g, String.raw`\$&`)}"`;
 
 /** The same where the proxy would read `%` as the beginning of an expression. */
 const literal = (text: string): string => quoted(text.replaceAll('%', '%%'));
@@ -37,6 +58,8 @@ export function choiceLines(
   ];
 }
 
+export const mapFile = (name: string): string => `${name}.map`;
+
 /** Names a text. */
 export const digest = (text: string): string =>
   createHash('sha256').update(text).digest('hex').slice(0, 12);
@@ -48,7 +71,7 @@ function pathCondition({ type, path }: HttpRoute['path']): string {
     case 'prefix':
       return `{ var(txn.place) -m beg ${quoted(path.endsWith('/') ? path : `${path}/`)} }`;
     case 'regex':
-      return `{ var(txn.path) -m reg -i ${quoted(`^${path}`)} }`;
+      return `{ var(txn.path) -m reg -i ${patternWord(`^${path}`)} }`;
   }
 }
 
@@ -59,12 +82,13 @@ function otherCondition({ type, name, value, isPattern }: RequestCondition): str
   }
   const what = {
     method: 'method',
-    header: quoted(`req.fhdr(${name})`),
-    query: quoted(`url_param(${name}),url_dec`),
+    header: quoted(`req.fhdr(${argument(name)})`),
+    query: quoted(`url_param(${argument(name)}),url_dec`),
   };
+  if (isPattern) return `${what[type]} -m reg ${patternWord(value)}`;
   // Otherwise it would be read as an option.
   const start = value.startsWith('-') ? '-- ' : '';
-  return `${what[type]} -m ${isPattern ? 'reg' : 'str'} ${start}${quoted(value)}`;
+  return `${what[type]} -m str ${start}${quoted(value)}`;
 }
 
 /** In the order in which they take effect. */
@@ -100,16 +124,17 @@ export function sectionLines(settings: RouteSettings): readonly string[] {
   ];
 }
 
-function tlsLines({ isTlsOnly, tlsOnlyHosts = [] }: RouteSettings): readonly string[] {
+function tlsLines({ isTlsOnly, isTlsByHost }: RouteSettings): readonly string[] {
   const redirect =
     'http-request redirect location https://%[var(txn.host)]%[var(txn.tls)]%[pathq] code 308 if !{ ssl_fc }';
   if (isTlsOnly === true) return [redirect];
-  const hosts = tlsOnlyHosts.map((host) =>
-    host.startsWith('*')
-      ? `acl secured var(txn.host) -m reg ${quoted(`^[^.]+${escaped(host.slice(1))}$`)}`
-      : `acl secured var(txn.host) -m str ${quoted(host)}`,
-  );
-  return hosts.length === 0 ? [] : [...hosts, `${redirect} secured`];
+  if (isTlsByHost !== true) return [];
+  const isListed = `map_str(${mapFile('secured')}) -m found`;
+  return [
+    `acl secured var(txn.host),${isListed}`,
+    `acl secured var(txn.host),regsub(^[^.]+,*),${isListed}`,
+    `${redirect} secured`,
+  ];
 }
 
 /** Counts only the requests that pass, over `burst` seconds (gpc0) and `burst` minutes (gpc1). */
@@ -172,7 +197,7 @@ function pathLine(change: PathChange): string {
         : `http-request replace-path ${quoted(`^${escaped(from)}(/.*)?$`)} ${replacement(`${to}$1`)}`;
     }
     case 'pattern':
-      return `http-request replace-path ${quoted(`(?i)^${change.pattern}.*`)} ${replacement(change.to)}`;
+      return `http-request replace-path ${patternWord(`(?i)^${change.pattern}.*`)} ${replacement(change.to)}`;
   }
 }
 
@@ -240,7 +265,7 @@ function crossOriginLines(wanted: CrossOrigin): readonly string[] {
   const words = [...answers, ...before].map(([name, value]) => `hdr ${name} ${value}`).join(' ');
   return [
     'http-request set-var(txn.origin) req.hdr(Origin)',
-    `acl may-read var(txn.origin) -m ${isOpen ? 'found' : `reg -i ${quoted(`^(${pattern})$`)}`}`,
+    `acl may-read var(txn.origin) -m ${isOpen ? 'found' : `reg -i ${patternWord(`^(${pattern})$`)}`}`,
     `http-request return status 204 ${words} if METH_OPTIONS may-read`,
     // A browser asks before it sends anything. Pods are not there to answer that, and might allow it.
     'http-request return status 204 if METH_OPTIONS { req.hdr(Access-Control-Request-Method) -m found }',

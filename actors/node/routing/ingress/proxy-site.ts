@@ -4,7 +4,7 @@
 //   a host with patterns or conditions has its routes as lines instead, in their order
 
 import type { Certificate } from '../../../objects/ingress/certificates.ts';
-import { isSamePlace } from '../../../objects/ingress/http-routes.ts';
+import { fairShare } from '../../../objects/ingress/budget.ts';
 import type {
   Door,
   HostPlace,
@@ -12,9 +12,11 @@ import type {
   HttpBackend,
   HttpRoute,
   HttpRoutes,
+  RouteOwner,
   StreamRoute,
 } from '../../../objects/ingress/http-routes.ts';
-import { choiceLines, digest, sectionLines, serverWords } from './proxy-lines.ts';
+import type { Rejection } from '../../../objects/ingress/rejections.ts';
+import { choiceLines, digest, patternsOf, sectionLines, serverWords } from './proxy-lines.ts';
 import type { ProxyStream } from './proxy-streams.ts';
 
 /** An address that answers requests. */
@@ -42,6 +44,8 @@ export interface ProxySite {
   readonly sections: readonly ProxySection[];
   /** Lines that choose sections, where the maps do not. */
   readonly choices: readonly (readonly string[])[];
+  /** The regular expressions in `choices`, each once. */
+  readonly patterns: readonly string[];
   readonly maps: {
     /** Ports and hosts that have routes, such as `80:example.com`; `-` stands for all other hosts. */
     readonly hosts: Entries;
@@ -51,6 +55,8 @@ export interface ProxySite {
     readonly prefix: Entries;
     /** The answers to those who check that a host is ours, by path. */
     readonly challenges: Entries;
+    /** Hosts that are redirected to HTTPS; absent if no section looks them up. */
+    readonly secured?: Entries;
   };
   /** The section for what no route matches at the usual ports; undefined for 404. */
   readonly fallback: string | undefined;
@@ -60,7 +66,9 @@ export interface ProxySite {
 }
 
 /** How a certificate is named that the proxy refuses. The next one in its Secret has another name. */
-export const certificateMark = (file: string, pem: string): string => `${file} ${digest(pem)}`;
+export const certificateMark = (secret: string, pem: string): string => `${secret} ${digest(pem)}`;
+/** The same for a regular expression. */
+export const patternMark = (pattern: string): string => `pattern ${digest(pattern)}`;
 /** The same for a port that it cannot have. */
 export const doorMark = (port: number): string => `port ${port}`;
 /** Undefined for what is no port. */
@@ -69,89 +77,124 @@ export function doorOf(mark: string): number | undefined {
   return port === undefined ? undefined : Number(port);
 }
 
-/** What the proxy refuses is left out; a section is answered with 503, and has no servers, as they may be to blame. */
+/** The most servers in all sections together. Beyond its fair share, a namespace's sections get only some of their pods. */
+export const SERVERS_LIMIT = 50_000;
+
+interface WantedSection extends Omit<ProxySection, 'servers'> {
+  readonly namespace: string;
+  readonly backends: readonly HttpBackend[];
+}
+
+/**
+ * What the proxy refuses is left out, and passed to `onRefused`. A refused section answers 503, and has no servers, as
+ * they may be to blame.
+ */
 export function siteOf(
-  { doors, hosts, fallback, streams, certificates }: HttpRoutes,
+  { doors, hosts, fallback, streams, certificates, tlsHosts }: HttpRoutes,
   serversOf: (backend: HttpBackend) => readonly ProxyServer[],
   challenges: Entries = {},
   refused: ReadonlySet<string> = new Set(),
+  onRefused: (mark: string, rejection: Rejection) => void = () => undefined,
 ): ProxySite {
-  const sections = new Map<string, ProxySection>();
-  const serversFor = (backends: readonly HttpBackend[]): readonly ProxyServer[] =>
-    shared(backends.map((backend) => [backend.weight, serversOf(backend)]));
-  const sectionOf = (route: HttpRoute): string => {
-    const name = sectionName(route);
+  const isRefused = (mark: string, owner: RouteOwner, part: Rejection['part']): boolean => {
+    if (refused.has(mark)) onRefused(mark, { owner, part });
+    return refused.has(mark);
+  };
+  const sections = new Map<string, WantedSection>();
+  let secured: readonly string[] = [];
+  const sectionOf = ({ owner, backends, settings }: HttpRoute): string => {
+    const name = sectionName({ backends, settings });
+    const isClosed = isRefused(name, owner, 'settings');
+    if (!isClosed && settings.isTlsByHost === true) secured = tlsHosts;
     if (!sections.has(name)) {
-      const isRefused = refused.has(name);
       sections.set(name, {
         name,
-        lines: isRefused ? ['http-request return status 503'] : sectionLines(route.settings),
-        serverWords: serverWords(route.settings),
-        servers: isRefused ? [] : serversFor(route.backends),
+        lines: isClosed ? ['http-request return status 503'] : sectionLines(settings),
+        serverWords: serverWords(settings),
+        namespace: owner.namespace,
+        backends: isClosed ? [] : backends,
       });
     }
     return name;
   };
-  const streamSectionOf = ({ backends }: StreamRoute): string => {
-    const name = `stream_${sectionName({ backends, settings: {} })}`;
-    sections.set(name, {
-      name,
-      lines: [],
-      isStream: true,
-      serverWords: '',
-      servers: refused.has(name) ? [] : serversFor(backends),
-    });
+  const streamSectionOf = ({ owner, backends: all }: StreamRoute): string => {
+    const name = `stream_${sectionName({ backends: all, settings: {} })}`;
+    const [{ namespace }, backends] = [owner, isRefused(name, owner, 'settings') ? [] : all];
+    sections.set(name, { name, lines: [], isStream: true, serverWords: '', namespace, backends });
     return name;
   };
-  const plain = hosts.filter((host) => !hasConditions(host));
-  const entries = (type: 'exact' | 'prefix', end: string): Entries =>
-    Object.fromEntries(
-      plain.flatMap(({ routes, ...place }) =>
-        routes
-          .filter(({ path }) => path.type === type)
-          .map((route) => [`${siteName(place)}${route.path.path}${end}`, sectionOf(route)]),
-      ),
-    );
-  const exact = entries('exact', '/');
-  const prefix = Object.fromEntries(
-    Object.entries(entries('prefix', '/')).map(([key, name]) => [key.replace(/\/+$/, '/'), name]),
-  );
-  const choices = hosts.filter(hasConditions).flatMap(({ routes, ...place }) =>
-    routes.flatMap((route) => {
-      const lines = choiceLines(route, siteName(place), sectionOf(route));
-      // A text with line breaks is refused at the first of its lines.
-      const isRefused = lines.some((line) => refused.has(line.split('\n', 1)[0]!.trim()));
-      return isRefused ? [] : [lines];
-    }),
-  );
-  return {
-    choices,
-    maps: {
-      hosts: Object.fromEntries(hosts.map((place) => [siteName(place), siteName(place)])),
-      exact,
-      prefix,
-      challenges,
-    },
+  const maps = { exact: {} as Record<string, string>, prefix: {} as Record<string, string> };
+  const choices: (readonly string[])[] = [];
+  const patterns = new Set<string>();
+  for (const host of hosts) {
+    const [site, isPlain] = [siteName(host), !hasConditions(host)];
+    for (const route of host.routes) {
+      const { owner, path } = route;
+      const own = patternsOf(route);
+      if (own.some((pattern) => isRefused(patternMark(pattern), owner, 'pattern'))) continue;
+      for (const pattern of own) patterns.add(pattern);
+      if (!isPlain) choices.push(choiceLines(route, site, sectionOf(route)));
+      else if (path.type === 'exact') maps.exact[`${site}${path.path}/`] = sectionOf(route);
+      else maps.prefix[`${site}${path.path === '/' ? '' : path.path}/`] = sectionOf(route);
+    }
+  }
+  const rest = {
     fallback: fallback && sectionOf(fallback),
-    // The oldest route of a host counts.
-    streams: streams
-      .filter((one, i) => streams.findIndex((other) => isSamePlace(one, other)) === i)
-      .map((one) => ({
-        port: one.port,
-        host: one.host,
-        type: one.type,
-        section: streamSectionOf(one),
-      })),
+    streams: streams.map((one) => {
+      const { port, host, type } = one;
+      return { port, host, type, section: streamSectionOf(one) };
+    }),
+  };
+  return {
+    ...rest,
+    choices,
+    patterns: [...patterns],
+    maps: {
+      ...maps,
+      hosts: Object.fromEntries(hosts.map((place) => [siteName(place), siteName(place)])),
+      challenges,
+      ...(secured.length > 0 && {
+        secured: Object.fromEntries(secured.map((host) => [host, '1'])),
+      }),
+    },
     certificates: certificates.filter(
-      ({ secret, pem }) => !refused.has(certificateMark(certificateFile(secret), pem)),
+      ({ owner, secret, pem }) =>
+        refused.size === 0 || !isRefused(certificateMark(secret, pem), owner, 'certificate'),
     ),
     doors: doors.filter(({ port }) => !refused.has(doorMark(port))),
-    sections: [...sections.values()],
+    sections: withServers([...sections.values()], serversOf),
   };
 }
 
+function withServers(
+  sections: readonly WantedSection[],
+  serversOf: (backend: HttpBackend) => readonly ProxyServer[],
+): readonly ProxySection[] {
+  const counts = new Map<string, number[]>();
+  for (const { namespace, backends } of sections) {
+    if (!counts.has(namespace)) counts.set(namespace, []);
+    for (const backend of backends) counts.get(namespace)!.push(serversOf(backend).length);
+  }
+  const demands = [...counts.values()].map((own) => own.reduce((sum, count) => sum + count, 0));
+  const share = fairShare(demands, SERVERS_LIMIT);
+  const caps = new Map([...counts].map(([name, own]) => [name, fairShare(own, share) || 1]));
+  return sections.map(({ namespace, backends, ...section }) => ({
+    ...section,
+    servers: shared(
+      backends.map((one) => [one.weight, serversOf(one).slice(0, caps.get(namespace))]),
+    ),
+  }));
+}
+
+/** File systems allow 255 bytes, and a file has a suffix while it is written. */
+const FILE_NAME_LIMIT = 200;
+
 /** A Secret's name has one slash, which no file name may have. */
-export const certificateFile = (secret: string): string => `${secret.replace('/', '_')}.pem`;
+export function certificateFile(secret: string): string {
+  const name = secret.replace('/', '_');
+  const isShort = name.length <= FILE_NAME_LIMIT;
+  return `${isShort ? name : `${name.slice(0, FILE_NAME_LIMIT)}_${digest(name)}`}.pem`;
+}
 
 /** No host is named so. */
 const siteName = ({ port, host }: Pick<HostRoutes, 'port' | 'host'>): string =>

@@ -75,8 +75,9 @@ function tlsPart({ port }: Door, parts: StreamParts): readonly string[] {
   const opened = streams.filter(({ type }) => type === 'opened');
   const hasWeb = doors.some((door) => door.port === port && door.type === 'https');
   // A host of the web may be one of those that a wildcard of streams stands for.
+  const streamed = new Set(streams.map(({ host }) => host));
   const web = hosts
-    .filter(({ host }) => hasWeb && host !== '' && !streams.some((one) => one.host === host))
+    .filter(({ host }) => hasWeb && host !== '' && !streamed.has(host))
     .filter((one) => one.port === port)
     .map(({ host }) => ({ host, section: `web-${port}` }));
   const targets = streams.map(({ host, type, section }) => ({

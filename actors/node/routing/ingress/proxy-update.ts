@@ -2,6 +2,7 @@
 //
 //   what it runs + what it shall serve --updateOf--> commands, or none when it has to load anew; what it runs then
 
+import { mapFile } from './proxy-lines.ts';
 import { certificateFile } from './proxy-site.ts';
 import type { ProxySection, ProxyServer, ProxySite } from './proxy-site.ts';
 
@@ -11,7 +12,9 @@ export interface LoadedSection extends Omit<ProxySection, 'servers'> {
 }
 
 /** What a proxy runs. */
-export interface LoadedSite extends Omit<ProxySite, 'sections'> {
+export interface LoadedSite extends Omit<ProxySite, 'sections' | 'patterns'> {
+  /** Absent in what release 0.2.0 left running. */
+  readonly patterns?: readonly string[];
   readonly sections: readonly LoadedSection[];
 }
 
@@ -26,6 +29,9 @@ export interface ProxyUpdate {
   /** Undefined where the configuration has to be loaded. */
   readonly commands: readonly ProxyCommand[] | undefined;
 }
+
+/** In the order in which they are changed. */
+export const MAPS = ['secured', 'exact', 'prefix', 'hosts', 'challenges'] as const;
 
 /** With more to say than this, loading anew is quicker. */
 const COMMANDS_LIMIT = 2_000;
@@ -52,11 +58,11 @@ export function updateOf(running: LoadedSite | undefined, site: ProxySite): Prox
     sections.push({ ...section, slots });
     for (const one of slotCommands(section, slots)) (isEnd(one) ? ends : commands).push(one);
   }
-  for (const name of ['exact', 'prefix', 'hosts', 'challenges'] as const) {
-    commands.push(...mapCommands(name, running.maps[name], site.maps[name]));
+  for (const name of MAPS) {
+    for (const one of mapCommands(name, running.maps[name], site.maps[name])) commands.push(one);
   }
   // Until then paths have led to these servers.
-  commands.push(...ends);
+  for (const one of ends) commands.push(one);
   for (const [i, { secret, pem }] of site.certificates.entries()) {
     if (pem === running.certificates[i]!.pem) continue;
     if (pem.length > TEXT_LIMIT_BYTES) return fresh;
@@ -80,6 +86,7 @@ const frameOf = ({
   doors,
   Object.keys(maps.hosts).some((host) => host.includes(':**.')),
   hasExact(maps),
+  maps.secured === undefined,
   // Streams with a wildcard name the hosts that are not theirs.
   streams.some(({ host }) => host === '' || host.startsWith('*')) && Object.keys(maps.hosts),
   certificates.map(({ secret, port, hosts }) => [secret, port, hosts]),
@@ -148,20 +155,18 @@ const escaped = (key: string): string => key.replace(/[\\;]/g, String.raw`\$&`);
 /** Entries are added before others go, so that no request finds neither. */
 function mapCommands(
   name: keyof ProxySite['maps'],
-  old: Readonly<Record<string, string>>,
-  next: Readonly<Record<string, string>>,
+  old: Readonly<Record<string, string>> = {},
+  next: Readonly<Record<string, string>> = {},
 ): readonly ProxyCommand[] {
   const command = (text: string): ProxyCommand => ({ text, answer: /^\s*$/ });
   const put = Object.entries(next).flatMap(([key, value]) => {
     if (old[key] === value) return [];
-    const verb = old[key] === undefined ? 'add' : 'set';
+    const verb = Object.hasOwn(old, key) ? 'set' : 'add';
     return [command(`${verb} map ${mapFile(name)} ${escaped(key)} ${value}`)];
   });
-  const gone = Object.keys(old).filter((key) => next[key] === undefined);
+  const gone = Object.keys(old).filter((key) => !Object.hasOwn(next, key));
   return [...put, ...gone.map((key) => command(`del map ${mapFile(name)} ${escaped(key)}`))];
 }
-
-export const mapFile = (name: keyof ProxySite['maps']): string => `${name}.map`;
 
 const certificateCommands = (secret: string, pem: string): readonly ProxyCommand[] => [
   {

@@ -190,5 +190,10 @@ export const listGateway = <K extends keyof GatewayTypes>(
 /** Oldest first, which decides where two want the same. */
 export const byAge = (a: KubernetesObject, b: KubernetesObject): number =>
   ageOf(a) < ageOf(b) ? -1 : 1;
+export const sortByAge = <T>(items: readonly T[], objectOf: (item: T) => KubernetesObject): T[] =>
+  items
+    .map((item) => ({ item, age: ageOf(objectOf(item)) }))
+    .sort((a, b) => (a.age < b.age ? -1 : 1))
+    .map(({ item }) => item);
 const ageOf = ({ metadata }: KubernetesObject): string =>
   `${metadata?.creationTimestamp ?? ''} ${metadata?.namespace}/${metadata?.name}`;

@@ -68,9 +68,14 @@ const KINDRED: Readonly<Record<Door['type'], string>> = {
   tcp: 'TCP',
 };
 
-export function listenersOf(gateway: Gateway, view: View): readonly JudgedListener[] {
+/** `shared` is the result of `sharedPorts`. */
+export function listenersOf(
+  gateway: Gateway,
+  view: View,
+  shared: ReadonlyMap<number, Taken>,
+): readonly JudgedListener[] {
   const service = serviceOf(gateway, view);
-  const taken = service === undefined ? portsBefore(gateway, view) : new Map<number, Taken>();
+  const taken = service === undefined ? shared : new Map<number, Taken>();
   return gateway.spec.listeners.map((listener) => {
     const { type = 'tcp' } = PROTOCOLS[listener.protocol] ?? {};
     const port = placeOf(service, listener.port);
@@ -90,14 +95,13 @@ interface Taken {
 }
 
 /** Gateways without addresses of their own share the ports of machines, and the oldest decides what each is for. */
-function portsBefore(gateway: Gateway, view: View): ReadonlyMap<number, Taken> {
-  const older = listGateway(view, 'Gateway')
-    .filter((one) => byAge(one, gateway) < 0)
+export function sharedPorts(view: View): ReadonlyMap<number, Taken> {
+  const gateways = listGateway(view, 'Gateway')
     .filter((one) => isOurs(one, view) && serviceOf(one, view) === undefined)
     .toSorted(byAge);
   const entries = [
     ...USUAL_DOORS.map(({ port, type }) => [port, { type, owner: 'Ingresses' }] as const),
-    ...older.flatMap(({ metadata, spec }) =>
+    ...gateways.flatMap(({ metadata, spec }) =>
       spec.listeners.flatMap(({ port, protocol }) => {
         const type = PROTOCOLS[protocol]?.type;
         const owner = `Gateway ${metadata?.namespace}/${metadata?.name}`;
@@ -154,7 +158,7 @@ function judge(
 }
 
 function conflictOf(
-  { spec }: Gateway,
+  { metadata, spec }: Gateway,
   listener: Listener,
   { type }: Door,
   taken: ReadonlyMap<number, Taken>,
@@ -174,6 +178,7 @@ function conflictOf(
     return { reason: 'HostnameConflict', message };
   }
   const before = taken.get(port);
+  if (before?.owner === `Gateway ${metadata?.namespace}/${metadata?.name}`) return undefined;
   if (before === undefined || (isKindred(before.type) && type !== 'tcp')) return undefined;
   const message = `port ${port} is for ${KINDRED[before.type]} of ${before.owner}: take another port, or give Gateways addresses of their own with skein network set --pool`;
   return { reason: 'ProtocolConflict', message };
@@ -186,6 +191,7 @@ function certificatesOf(
   view: View,
 ): readonly (Certificate | Reason)[] {
   const own = metadata?.namespace ?? '';
+  const owner = { kind: 'Gateway', namespace: own, name: metadata?.name ?? '' } as const;
   const { mode = 'Terminate', certificateRefs = [] } = tls ?? {};
   const invalid = (message: string): Reason => ({ reason: 'InvalidCertificateRef', message });
   if (mode !== 'Terminate')
@@ -201,7 +207,7 @@ function certificatesOf(
       const secret = view.get('Secret', namespace, name);
       const found = secret === undefined ? { problem: 'does not exist' } : pemOf(secret);
       if ('problem' in found) return invalid(`Secret ${namespace}/${name} ${found.problem}`);
-      return { secret: `${namespace}/${name}`, port, hosts: [hostname], pem: found.pem };
+      return { owner, secret: `${namespace}/${name}`, port, hosts: [hostname], pem: found.pem };
     },
   );
 }

@@ -1,137 +1,122 @@
-// Reads the Gateways and their routes: ports, HTTP routes, streams and certificates. Pure.
+// Reads the Gateways, and the listeners and hosts that each of their routes is attached to, with what that costs. Pure.
 
-import type { ObjectView } from '../../objects.ts';
-import type { Certificate } from '../certificates.ts';
-import { isSamePlace } from '../http-routes.ts';
-import type { Door, HostPlace, HttpRoute, StreamRoute } from '../http-routes.ts';
-import { backendOf } from './backend-references.ts';
 import { addressesOfNode } from '../../network/machine-ports.ts';
+import type { ObjectView } from '../../objects.ts';
+import { certificateEntries, LISTENER_ENTRIES } from '../budget.ts';
+import type { Expense } from '../budget.ts';
+import type { HostPlace } from '../http-routes.ts';
 import { isServedAt } from './gateway-address.ts';
-import { byAge, listGateway, ROUTE_KINDS } from './gateway-kinds.ts';
+import { listGateway, ROUTE_KINDS, sortByAge } from './gateway-kinds.ts';
 import type { Gateway, GatewayRoute, RouteKind } from './gateway-kinds.ts';
-import { isOurs, isServed, listenersOf } from './gateway-listeners.ts';
+import { isOurs, listenersOf, sharedPorts } from './gateway-listeners.ts';
 import type { JudgedListener } from './gateway-listeners.ts';
-import { isBelow, join, means } from './route-parents.ts';
-import type { Attachment } from './route-parents.ts';
-import { readRules } from './route-rules.ts';
+import { isBelow, join, parentKey } from './route-parents.ts';
+import { ruleEntries } from './route-rules.ts';
 
 type View = Pick<ObjectView, 'get' | 'list'>;
 
-interface GatewayTable {
-  readonly routes: readonly HttpRoute[];
-  readonly streams: readonly StreamRoute[];
-  /** Hosts that have listeners of their own, with routes or without. */
-  readonly places: readonly HostPlace[];
-  readonly certificates: readonly Certificate[];
-  readonly doors: readonly Door[];
-}
-
-interface ServedGateway {
+export interface ReadGateway extends Expense {
   readonly gateway: Gateway;
   readonly listeners: readonly JudgedListener[];
+  /** False where it asks for addresses of other machines. It still has its claims. */
+  readonly isHere: boolean;
+  /** The number of routes of each listener. */
+  readonly attachedRoutes: Map<JudgedListener, number>;
 }
 
-export function gatewayTable(view: View, node?: string): GatewayTable {
+export interface RouteAttachment {
+  readonly gateway: ReadGateway;
+  readonly listener: JudgedListener;
+  readonly hosts: readonly string[];
+}
+
+export interface ReadRoute extends Expense {
+  readonly kind: RouteKind;
+  readonly route: GatewayRoute;
+  /** Computed again on each call: the routes that do not fit into the budget would hold too much memory. */
+  readonly attachments: () => readonly RouteAttachment[];
+}
+
+export interface ReadGateways {
+  /** By NAMESPACE/NAME, the oldest first. */
+  readonly gateways: ReadonlyMap<string, ReadGateway>;
+  readonly routes: readonly ReadRoute[];
+}
+
+export function readGateways(view: View, node?: string): ReadGateways {
   const here = node === undefined ? undefined : addressesOfNode(view.get('Node', '', node));
-  const gateways = listGateway(view, 'Gateway')
-    .filter((gateway) => isOurs(gateway, view))
-    // Such a Gateway is not accepted, and its parameters may restrict it.
-    .filter(({ spec }) => spec.infrastructure?.parametersRef === undefined)
-    .filter((gateway) => here === undefined || isServedAt(gateway, view, here))
-    .toSorted(byAge)
-    .map((gateway): ServedGateway => ({ gateway, listeners: listenersOf(gateway, view) }));
-  const served = gateways.flatMap(({ listeners }) => listeners.filter(isServed));
-  const routes =
-    gateways.length === 0
-      ? []
-      : ROUTE_KINDS.flatMap((kind) =>
-          listGateway(view, kind).map((route) => ({ kind, route })),
-        ).sort((a, b) => byAge(a.route, b.route));
-  const joined = routes.map((one) => ({ ...one, places: placesOf(one, gateways, view) }));
-  return {
-    certificates: served.flatMap(({ certificates }) => certificates),
-    doors: served.map(({ door }) => door),
-    places: gateways.flatMap(({ listeners }) =>
-      listeners
-        .filter((one) => isServed(one) && listeners.some((other) => isNarrower(one, other)))
-        .map(({ door: { port }, listener }) => ({ port, host: deep(listener.hostname!) })),
-    ),
-    routes: joined.flatMap(({ kind, route, places }) => {
-      if (isStream(kind)) return [];
-      const rules = readRules(route, kind, view);
-      return places.flatMap(({ port, host }) => rules.map((rule) => ({ ...rule, port, host })));
+  const shared = sharedPorts(view);
+  const ours = listGateway(view, 'Gateway').filter((gateway) => isOurs(gateway, view));
+  const gateways = new Map(
+    sortByAge(ours, (gateway) => gateway).map((gateway): [string, ReadGateway] => {
+      const { namespace = '', name = '' } = gateway.metadata ?? {};
+      const listeners = listenersOf(gateway, view, shared);
+      const entries = listeners.reduce(
+        (sum, { certificates: [first] }) =>
+          sum + LISTENER_ENTRIES + (first === undefined ? 0 : certificateEntries(first.pem)),
+        0,
+      );
+      const isHere = here === undefined || isServedAt(gateway, view, here);
+      const owner = { kind: 'Gateway', namespace, name } as const;
+      const attachedRoutes = new Map<JudgedListener, number>();
+      return [
+        `${namespace}/${name}`,
+        { owner, entries, gateway, listeners, isHere, attachedRoutes },
+      ];
     }),
-    streams: joined.flatMap(({ kind, route, places }, i) => {
-      if (!isStream(kind)) return [];
-      const older = joined.slice(0, i).filter((one) => !isStream(one.kind));
-      const isFree = (place: Place): boolean =>
-        !older.some((one) => one.places.some((other) => isSamePlace(place, other)));
-      return streamsOf(route, kind, places.filter(isFree), view);
-    }),
-  };
+  );
+  const all = (gateways.size === 0 ? [] : ROUTE_KINDS).flatMap((kind) =>
+    listGateway(view, kind).map((route) => ({ kind, route })),
+  );
+  const routes = sortByAge(all, ({ route }) => route).map(({ kind, route }): ReadRoute => {
+    const { namespace = '', name = '' } = route.metadata ?? {};
+    const attachments = (): readonly RouteAttachment[] => attach(route, kind, gateways, view);
+    let places = 0;
+    for (const { gateway, listener, hosts } of attachments()) {
+      gateway.attachedRoutes.set(listener, (gateway.attachedRoutes.get(listener) ?? 0) + 1);
+      places += hosts.length;
+    }
+    const entries = 2 * places + ruleEntries(route, kind, places, view);
+    return { owner: { kind, namespace, name }, entries, kind, route, attachments };
+  });
+  return { gateways, routes };
 }
 
-type StreamKind = 'TLSRoute' | 'TCPRoute';
-const isStream = (kind: RouteKind): kind is StreamKind =>
-  kind === 'TLSRoute' || kind === 'TCPRoute';
+/** Each listener once, however many references of the route select it. */
+function attach(
+  route: GatewayRoute,
+  kind: RouteKind,
+  gateways: ReadonlyMap<string, ReadGateway>,
+  view: View,
+): readonly RouteAttachment[] {
+  const attachments = new Map<JudgedListener, RouteAttachment>();
+  for (const parent of route.spec.parentRefs ?? []) {
+    const gateway = gateways.get(parentKey(parent, route));
+    if (gateway === undefined) continue;
+    const joined = join(parent, route, kind, gateway.gateway, gateway.listeners, view);
+    for (const one of 'attachments' in joined ? joined.attachments : []) {
+      attachments.set(one.listener, { ...one, gateway });
+    }
+  }
+  return [...attachments.values()];
+}
 
 /** Here a star stands for more than one label, too. */
-const deep = (host: string): string => host.replace(/^\*\./, '**.');
+export const deepWildcard = (host: string): string => host.replace(/^\*\./, '**.');
 
-interface Place extends HostPlace {
-  readonly listener: JudgedListener;
-}
-
-/** Where a route is served: at the hosts of its listeners that no narrower listener has for itself. */
-function placesOf(
-  { kind, route }: { readonly kind: RouteKind; readonly route: GatewayRoute },
-  gateways: readonly ServedGateway[],
-  view: View,
-): readonly Place[] {
-  return gateways.flatMap(({ gateway, listeners }) =>
-    (route.spec.parentRefs ?? [])
-      .filter((parent) => means(parent, route, gateway))
-      .flatMap((parent): readonly Attachment[] => {
-        const joined = join(parent, route, kind, gateway, listeners, view);
-        return 'attachments' in joined ? joined.attachments : [];
-      })
-      .filter(({ listener }) => isServed(listener))
-      .flatMap(({ listener, hosts }) => {
-        const narrower = listeners.filter((other) => isNarrower(other, listener));
-        return hosts
-          .filter((host) => !narrower.some((other) => covers(other.listener.hostname!, host)))
-          .map((host) => ({ listener, port: listener.door.port, host: deep(host) }));
-      }),
-  );
+/** Where a route is served: at the hosts of its listener that no narrower listener has for itself. */
+export function placesOf({ gateway, listener, hosts }: RouteAttachment): readonly HostPlace[] {
+  const narrower = gateway.listeners.filter((other) => isNarrower(other, listener));
+  return hosts
+    .filter((host) => !narrower.some((other) => covers(other.listener.hostname!, host)))
+    .map((host) => ({ port: listener.door.port, host: deepWildcard(host) }));
 }
 
 const covers = (wide: string, host: string): boolean => wide === host || isBelow(host, wide);
 
 /** Whether a listener takes some hosts of another one of its port. */
-const isNarrower = (one: JudgedListener, other: JudgedListener): boolean => {
+export const isNarrower = (one: JudgedListener, other: JudgedListener): boolean => {
+  if (one.door.port !== other.door.port) return false;
   const [own = '', wide = ''] = [one.listener.hostname, other.listener.hostname];
-  const isAtPort = one.door.port === other.door.port;
-  return isAtPort && own !== '' && own !== wide && (wide === '' || isBelow(own, wide));
+  return own !== '' && own !== wide && (wide === '' || isBelow(own, wide));
 };
-
-function streamsOf(
-  { metadata, spec }: GatewayRoute,
-  kind: StreamKind,
-  places: readonly Place[],
-  view: View,
-): readonly StreamRoute[] {
-  const { namespace = '', name = '' } = metadata ?? {};
-  const refs = (spec.rules ?? []).flatMap(({ backendRefs = [] }) => backendRefs);
-  const backends = refs.flatMap((ref) => {
-    const found = backendOf(ref, kind, namespace, view);
-    return 'backend' in found ? [found.backend] : [];
-  });
-  return places.map(({ port, host, listener: { listener } }) => ({
-    owner: { kind, namespace, name },
-    port,
-    host,
-    type:
-      kind === 'TCPRoute' ? 'plain' : listener.tls?.mode === 'Passthrough' ? 'passed' : 'opened',
-    backends,
-  }));
-}

@@ -25,6 +25,11 @@ export function filterSettings(
     if (type === 'ResponseHeaderModifier') return { responseHeaders: changesOf(answered) };
     return OTHERS[type]!(filter, path);
   });
+  if (all.some(hasBadText)) {
+    const message =
+      'a filter has an empty header name or value, or a line break or NUL in its text';
+    return { settings: {}, problem: { reason: 'UnsupportedValue', message } };
+  }
   const joined = Object.assign({}, ...all) as RouteSettings;
   // A rule and its Service may both change headers.
   const changes = (name: 'requestHeaders' | 'responseHeaders'): readonly HeaderChange[] =>
@@ -38,13 +43,29 @@ export function filterSettings(
   };
 }
 
+/** No header and no path can contain these. */
+export const hasLineBreak = (value: unknown): boolean =>
+  typeof value === 'string'
+    ? ['\0', '\r', '\n'].some((character) => value.includes(character))
+    : typeof value === 'object' && value !== null && Object.values(value).some(hasLineBreak);
+
+/** A YAML block ends with a line break, which is not meant to be part of the value. */
+export const withoutEndBreak = (value: string): string =>
+  value.includes('\n') ? value.trim() : value;
+
+const hasBadText = (settings: RouteSettings): boolean =>
+  hasLineBreak(settings) ||
+  (settings.requestHeaders ?? settings.responseHeaders ?? []).some(
+    ({ name, value }) => name === '' || value === '',
+  );
+
 const changesOf = ({
   set = [],
   add = [],
   remove = [],
 }: NonNullable<RouteFilter['requestHeaderModifier']> = {}): readonly HeaderChange[] => [
-  ...set.map((header) => ({ type: 'set', ...header }) as const),
-  ...add.map((header) => ({ type: 'add', ...header }) as const),
+  ...set.map(({ name, value }) => ({ type: 'set', name, value: withoutEndBreak(value) }) as const),
+  ...add.map(({ name, value }) => ({ type: 'add', name, value: withoutEndBreak(value) }) as const),
   ...remove.map((name) => ({ type: 'remove', name }) as const),
 ];
 
@@ -69,7 +90,8 @@ const OTHERS: Readonly<Record<string, (filter: RouteFilter, path: PathMatch) => 
   },
   CORS: ({ cors = {} }) => {
     const { allowOrigins = ['*'], allowCredentials: withCredentials = false, maxAge = 5 } = cors;
-    const listed = (names: readonly string[] | undefined): string | undefined => names?.join(', ');
+    const listed = (names: readonly string[] | undefined): string | undefined =>
+      names?.join(', ') || undefined;
     const [methods, headers] = [listed(cors.allowMethods), listed(cors.allowHeaders)];
     const exposed = listed(cors.exposeHeaders);
     return {
@@ -97,5 +119,5 @@ const changeOf = (
   { path }: PathMatch,
 ): PathChange =>
   type === 'ReplaceFullPath'
-    ? { type: 'whole', to: replaceFullPath }
-    : { type: 'prefix', from: path, to: replacePrefixMatch };
+    ? { type: 'whole', to: withoutEndBreak(replaceFullPath) || '/' }
+    : { type: 'prefix', from: path, to: withoutEndBreak(replacePrefixMatch) };

@@ -20,16 +20,14 @@ export interface Attachment {
 
 type Joined = { readonly attachments: readonly Attachment[] } | Reason;
 
-/** Whether a reference of a route means this Gateway. */
-export function means(
+/** NAMESPACE/NAME of the Gateway that a route refers to; empty if its parent is of another kind. */
+export const parentKey = (
   { group = GATEWAY_GROUP, kind = 'Gateway', namespace, name }: ParentReference,
   route: GatewayRoute,
-  { metadata }: Gateway,
-): boolean {
-  const place = namespace ?? route.metadata?.namespace;
-  const isGateway = group === GATEWAY_GROUP && kind === 'Gateway';
-  return isGateway && name === metadata?.name && place === metadata.namespace;
-}
+): string =>
+  group === GATEWAY_GROUP && kind === 'Gateway'
+    ? `${namespace ?? route.metadata?.namespace}/${name}`
+    : '';
 
 export function join(
   { sectionName, port }: ParentReference,

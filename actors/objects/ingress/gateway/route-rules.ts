@@ -4,6 +4,8 @@
 //        --some have filters, or are not there--> a route for each Service and match, which gets its share by chance
 
 import type { ObjectView } from '../../objects.ts';
+import { SECTION_ENTRIES, textEntries } from '../budget.ts';
+import { PATH_LIMIT, withoutEndSlashes } from '../http-routes.ts';
 import type { HttpRoute, PathMatch, RequestCondition } from '../http-routes.ts';
 import type { RouteSettings } from '../route-settings.ts';
 import { backendOf } from './backend-references.ts';
@@ -15,7 +17,8 @@ import type {
   RouteMatch,
   RouteRule,
 } from './gateway-kinds.ts';
-import { filterSettings } from './route-filters.ts';
+import type { Reason } from './gateway-listeners.ts';
+import { filterSettings, hasLineBreak, withoutEndBreak } from './route-filters.ts';
 
 /** A route of a Gateway before it is known at which ports and hosts. */
 export type Rule = Omit<HttpRoute, 'port' | 'host'>;
@@ -37,8 +40,8 @@ export function readRules(
   return (spec.rules ?? []).flatMap((rule) => {
     const groups = groupsOf(rule, kind, namespace, view);
     return (rule.matches ?? [{}]).flatMap((match) => {
-      const path = kind === 'GRPCRoute' ? callPath(match) : pathOf(match);
-      const conditions = conditionsOf(match);
+      const { path, conditions, isUsable } = readMatch(match, kind);
+      if (!isUsable) return [];
       let left = groups.reduce((sum, { weight }) => sum + weight, 0);
       return groups.map((group): Rule => {
         const isLast = group === groups.at(-1);
@@ -54,6 +57,51 @@ export function readRules(
       });
     });
   });
+}
+
+/** What `readRules` would cost at this many hosts and ports, without expanding the rules. */
+export function ruleEntries(
+  { metadata, spec }: GatewayRoute,
+  kind: RouteKind,
+  places: number,
+  view: Pick<ObjectView, 'get' | 'list'>,
+): number {
+  let entries = 0;
+  for (const rule of places === 0 ? [] : (spec.rules ?? [])) {
+    const { matches = [{}], filters = [] } = rule;
+    const groups = groupsOf(rule, kind, metadata?.namespace ?? '', view);
+    const text = groups.reduce((sum, group) => sum + textEntries([filters, group]), 0);
+    for (const match of matches) {
+      const each = 1 + conditionsOf(match).length + textEntries(match);
+      entries += groups.length * (places * each + SECTION_ENTRIES) + text;
+    }
+  }
+  return entries;
+}
+
+/** Why some rule of a route cannot be served as it is written. */
+export function unsupportedIn({ spec }: GatewayRoute, kind: RouteKind): Reason | undefined {
+  for (const { matches = [], filters = [], backendRefs = [] } of spec.rules ?? []) {
+    if (matches.some((match) => !readMatch(match, kind).isUsable)) {
+      const message = `a match has a line break or NUL, or a path with spaces or more than ${PATH_LIMIT} characters`;
+      return { reason: 'UnsupportedValue', message };
+    }
+    const all = [...filters, ...backendRefs.flatMap((ref) => ref.filters ?? [])];
+    const { problem } = filterSettings(all, { type: 'prefix', path: '/' });
+    if (problem !== undefined) return problem;
+  }
+  return undefined;
+}
+
+function readMatch(
+  match: RouteMatch,
+  kind: RouteKind,
+): Required<Pick<HttpRoute, 'path' | 'conditions'>> & { readonly isUsable: boolean } {
+  const path = kind === 'GRPCRoute' ? callPath(match) : pathOf(match);
+  const conditions = conditionsOf(match);
+  const isPath =
+    path.path.length <= PATH_LIMIT && (path.type === 'regex' || /^\/\S*$/.test(path.path));
+  return { path, conditions, isUsable: isPath && !hasLineBreak([path, conditions]) };
 }
 
 /** Requests for what is not there are answered with an error, and all others get their Service. */
@@ -100,8 +148,8 @@ function settingsOf(
 function pathOf({ path }: RouteMatch): PathMatch {
   const { type = 'PathPrefix', value = '/' } = path ?? {};
   if (type === 'Exact') return { type: 'exact', path: value };
-  if (type === 'RegularExpression') return { type: 'regex', path: value };
-  return { type: 'prefix', path: value.replace(/\/+$/, '') || '/' };
+  if (type === 'RegularExpression') return { type: 'regex', path: withoutEndBreak(value) };
+  return { type: 'prefix', path: withoutEndSlashes(value) || '/' };
 }
 
 /** A call has the path /SERVICE/METHOD. */
@@ -127,13 +175,13 @@ const conditionsOf = ({
   ...headers.map(({ type, name, value }) => ({
     type: 'header' as const,
     name: name.toLowerCase(),
-    value,
+    value: withoutEndBreak(value),
     isPattern: type === 'RegularExpression',
   })),
   ...queryParams.map(({ type, name, value }) => ({
     type: 'query' as const,
     name,
-    value,
+    value: withoutEndBreak(value),
     isPattern: type === 'RegularExpression',
   })),
 ];

@@ -9,6 +9,7 @@ import type { Actor, Clock, Context, Random, Result } from '../../../../runtime/
 import { prepareCreate } from '../../../kinds/write-preparation.ts';
 import { authorityOf } from '../../../objects/ingress/acme-authority.ts';
 import { ACME_NAMESPACE, CHALLENGES_SECRET } from '../../../objects/ingress/acme-challenges.ts';
+import type { RouteWatch } from '../../../objects/ingress/route-watch.ts';
 import type { Objects, ObjectWrite } from '../../../objects/objects.ts';
 import { fenceCompare, WORK_SUPERVISION, workName } from '../../duties/duty.ts';
 import type { DutyDefinition, Fence } from '../../duties/duty.ts';
@@ -32,6 +33,7 @@ const SPREAD_MS = 2_000;
 interface AcmeArguments {
   readonly objects: Objects;
   readonly client: AcmeClient;
+  readonly routes: RouteWatch;
   readonly fence: Fence;
 }
 
@@ -49,6 +51,8 @@ interface AcmeState extends AcmeArguments {
   /** By NAMESPACE/NAME of the Secret and its hosts: another wish is tried at once. */
   readonly rests: Map<string, Rest>;
   readonly stop: () => void;
+  /** Namespaces take turns, in the order of their names. */
+  lastNamespace: string;
   isBusy: boolean;
 }
 
@@ -60,9 +64,14 @@ const keyOf = ({ namespace, secret, hosts, server }: AcmeWish): string =>
 const acmeActor: Actor<AcmeMessage, AcmeState, AcmeArguments> = {
   start: (args, ctx) => {
     const kinds = ['Ingress', 'IngressClass', 'Secret'] as const;
-    const stop = args.objects.view.watch(kinds, () => ctx.self.tell({ type: 'changed' }));
+    const changed = (): void => ctx.self.tell({ type: 'changed' });
+    const stops = [
+      args.objects.view.watch(kinds, changed),
+      args.routes.watch({ outdated: () => undefined, problemsChanged: changed }),
+    ];
+    const stop = (): void => stops.forEach((one) => one());
     ctx.self.tell({ type: 'look' });
-    return { ...args, rests: new Map(), stop, isBusy: false };
+    return { ...args, rests: new Map(), stop, lastNamespace: '', isBusy: false };
   },
   receive: (state, message, ctx) => {
     if (message.type === 'changed') ctx.after('look', SETTLE_MS, { type: 'look' });
@@ -76,15 +85,17 @@ const acmeActor: Actor<AcmeMessage, AcmeState, AcmeArguments> = {
 function look(state: AcmeState, ctx: Ctx): void {
   if (state.isBusy) return;
   const nowMs = ctx.clock.monotonicMs();
-  const wishes = acmeWishes(state.objects.view, ctx.clock.wallMs());
+  const wishes = acmeWishes(state.objects.view, ctx.clock.wallMs(), state.routes.table());
   const untilMs = (wish: AcmeWish): number => state.rests.get(keyOf(wish))?.untilMs ?? 0;
-  const next = wishes.find((wish) => untilMs(wish) <= nowMs);
+  const due = wishes.filter((wish) => untilMs(wish) <= nowMs);
+  const next = due.find(({ namespace }) => `${namespace}/` > `${state.lastNamespace}/`) ?? due[0];
   if (next === undefined) {
-    const soonestMs = Math.min(LOOK_MS, ...wishes.map((wish) => untilMs(wish) - nowMs));
+    const soonestMs = wishes.reduce((ms, wish) => Math.min(ms, untilMs(wish) - nowMs), LOOK_MS);
     ctx.after('look', soonestMs, { type: 'look' });
     return;
   }
   state.isBusy = true;
+  state.lastNamespace = next.namespace;
   const { clock, random } = ctx;
   ctx.run(
     (signal) => obtain(state, next, { clock, random, signal }),
@@ -216,7 +227,11 @@ async function write(
   return written.ok ? ok(undefined) : written;
 }
 
-export const acmeDuty = (objects: Objects, client: AcmeClient): DutyDefinition => ({
+export const acmeDuty = (
+  objects: Objects,
+  client: AcmeClient,
+  routes: RouteWatch,
+): DutyDefinition => ({
   name: NAME,
   writes: { Secret: ['create', 'update'] },
   need: {
@@ -224,5 +239,5 @@ export const acmeDuty = (objects: Objects, client: AcmeClient): DutyDefinition =
     watch: (changed) => objects.view.watch(['IngressClass'], changed),
   },
   spawn: (spawn, fence) =>
-    spawn(workName(NAME, fence), acmeActor, { objects, client, fence }, WORK_SUPERVISION),
+    spawn(workName(NAME, fence), acmeActor, { objects, client, routes, fence }, WORK_SUPERVISION),
 });

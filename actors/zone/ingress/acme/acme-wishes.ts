@@ -4,6 +4,8 @@ import { X509Certificate } from 'node:crypto';
 import type { Secret } from 'kubernetes-types/core/v1.d.ts';
 import { authorityOf } from '../../../objects/ingress/acme-authority.ts';
 import type { AcmeAuthority } from '../../../objects/ingress/acme-authority.ts';
+import { ownerKey } from '../../../objects/ingress/http-routes.ts';
+import type { RouteTable } from '../../../objects/ingress/route-table.ts';
 import { servedClassOf } from '../../../objects/ingress/ingress-classes.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
@@ -23,29 +25,46 @@ type View = Pick<ObjectView, 'get' | 'list'>;
 
 /**
  * Each Secret once, for all hosts of all Ingresses that name it: otherwise each certificate would lack the hosts of
- * another Ingress, and one after the other would be asked for without end.
+ * another Ingress, and one after the other would be asked for without end. The proxies answer challenges for
+ * every host, so hosts of other namespaces must be left out here.
  */
-export function acmeWishes(view: View, nowMs: number): readonly AcmeWish[] {
-  const wishes = new Map<string, AcmeWish>();
+export function acmeWishes(
+  view: View,
+  nowMs: number,
+  { certifiableHosts }: Pick<RouteTable, 'certifiableHosts'>,
+): readonly AcmeWish[] {
+  const wishes = new Map<string, Omit<AcmeWish, 'hosts'> & { readonly hosts: Set<string> }>();
   for (const ingress of view.list('Ingress')) {
     const ingressClass = servedClassOf(ingress, view);
     const authority = ingressClass && authorityOf(ingressClass);
-    if (authority === undefined) continue;
-    const namespace = ingress.metadata?.namespace ?? '';
-    for (const { secretName: secret = '', hosts = ruledHosts(ingress) } of ingress.spec?.tls ??
-      []) {
+    const { namespace = '', name = '' } = ingress.metadata ?? {};
+    const allowed = certifiableHosts.get(ownerKey({ kind: 'Ingress', namespace, name }));
+    if (authority === undefined || allowed === undefined) continue;
+    const { tls = [] } = ingress.spec ?? {};
+    // Of several entries without hosts, only the first is shown.
+    const unnamed = tls.find(({ hosts, secretName }) => hosts === undefined && secretName);
+    for (const entry of tls.filter((one) => one.hosts !== undefined || one === unnamed)) {
+      const { secretName: secret = '', hosts: named = ruledHosts(ingress) } = entry;
       const key = `${namespace}/${secret}`;
+      const hosts = named.filter((host) => allowed.has(host));
       // An authority does not check a wildcard this way.
-      const isPossible =
-        secret !== '' && hosts.length > 0 && !hosts.some((one) => one.includes('*'));
-      if (!isPossible) continue;
-      const first = wishes.get(key) ?? { ...authority, ingress, namespace, secret, hosts: [] };
-      wishes.set(key, { ...first, hosts: [...new Set([...first.hosts, ...hosts])] });
+      if (secret === '' || hosts.length === 0 || hosts.some((one) => one.includes('*'))) continue;
+      const wish = wishes.get(key) ?? {
+        ...authority,
+        ingress,
+        namespace,
+        secret,
+        hosts: new Set(),
+      };
+      for (const host of hosts) wish.hosts.add(host);
+      wishes.set(key, wish);
     }
   }
-  return [...wishes.values()].filter(({ namespace, secret, hosts }) =>
-    isDue(view.get('Secret', namespace, secret), hosts, nowMs),
-  );
+  return [...wishes.values()]
+    .map((wish) => ({ ...wish, hosts: [...wish.hosts] }))
+    .filter(({ namespace, secret, hosts }) =>
+      isDue(view.get('Secret', namespace, secret), hosts, nowMs),
+    );
 }
 
 const ruledHosts = ({ spec }: Stored<'Ingress'>): readonly string[] => [

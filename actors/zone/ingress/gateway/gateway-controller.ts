@@ -1,5 +1,6 @@
-// The controller that founds the GatewayClass `skein`, and keeps the status of Gateways, classes and routes.
+// The controller that founds the GatewayClass `skein`, keeps the status of Gateways, classes and routes, and records claims.
 
+import { levelKey } from '../../../../consensus/index.ts';
 import type { StoreView } from '../../../../consensus/index.ts';
 import { randomUuid } from '../../../../runtime/index.ts';
 import type { KindId, KubernetesObject } from '../../../kinds/kinds.ts';
@@ -17,38 +18,46 @@ import type {
   GatewayClass,
   GatewayRoute,
 } from '../../../objects/ingress/gateway/gateway-kinds.ts';
-import { isOurs } from '../../../objects/ingress/gateway/gateway-listeners.ts';
+import { parentKey } from '../../../objects/ingress/gateway/route-parents.ts';
+import { unsupportedIn } from '../../../objects/ingress/gateway/route-rules.ts';
 import {
   answersAt,
   closedNodes,
   closedPorts,
   portsOfOthers,
 } from '../../../objects/ingress/ingress-standing.ts';
+import { changesRoutes } from '../../../objects/ingress/route-watch.ts';
+import type { ClaimStore, RouteWatch, ZoneRoutes } from '../../../objects/ingress/route-watch.ts';
+import { watchAlways } from '../../../objects/lasting-watch.ts';
 import type { PortWatch } from '../../../objects/network/port-watch.ts';
 import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { NO_PLAN } from '../../duties/controller.ts';
-import type { Controller, Moment, Plan } from '../../duties/controller.ts';
+import type { Controller, Moment, Note, Plan } from '../../duties/controller.ts';
+import { noteWrites } from '../../duties/notes.ts';
+import { GATEWAY_DUTY, planClaims } from '../claim-recording.ts';
+import { TABLE, withRouteTable } from '../table-keys.ts';
 import { classStatus, gatewayStatus, routeStatus } from './gateway-status.ts';
 
-const NAME = 'gateway';
 /** This key exists since the class was made, even if it was deleted later. */
 const FOUNDED = '/skein/gateway-class/founded';
 const CLASS = 'skein';
 const FOUND = 'found';
 
-export const gatewayClassFounding = { duty: NAME, key: FOUNDED };
+export const gatewayClassFounding = { duty: GATEWAY_DUTY, key: FOUNDED };
 
 const KINDS = ['GatewayClass', 'Gateway', ...ROUTE_KINDS] as const;
 
-/** Few have Gateways, and those have few. So whatever changes, all are looked at. */
+type Kind = (typeof KINDS)[number];
+
+const keysOfKind = (view: ObjectView, kind: Kind): readonly string[] =>
+  listGateway(view, kind).map(
+    ({ metadata }) => `${kind}/${metadata?.namespace ?? ''}/${metadata?.name}`,
+  );
+
 const allKeys = (view: ObjectView): readonly string[] => [
   FOUND,
-  ...KINDS.flatMap((kind) =>
-    listGateway(view, kind).map(
-      ({ metadata }) => `${kind}/${metadata?.namespace ?? ''}/${metadata?.name}`,
-    ),
-  ),
+  ...KINDS.flatMap((kind) => keysOfKind(view, kind)),
 ];
 
 /** What the status of Gateways says of a Node. */
@@ -57,10 +66,16 @@ const standingIn = (node: Stored<'Node'> | undefined): unknown => {
   return [answersAt(node), closedNodes(nodes), closedPorts(nodes)];
 };
 
-function keysOf({ kind, object, previous }: ObjectChange, view: ObjectView): readonly string[] {
+function keysOf(change: ObjectChange, view: ObjectView): readonly string[] {
+  const { kind, key, object, previous } = change;
   if (kind === 'CustomResourceDefinition') return allKeys(view);
-  // They may take hosts from streams, and from nobody else.
-  if (kind === 'Ingress' && listGateway(view, 'TLSRoute').length === 0) return [];
+  const own = KINDS.find((one) => GATEWAY_KINDS[one] === kind);
+  if (own !== undefined) {
+    const ownKey = `${own}/${key.namespace}/${key.name}`;
+    if (!changesRoutes(change)) return [ownKey];
+    // A route concerns other routes only through the problems in the table.
+    if (own.endsWith('Route')) return [ownKey, ...keysOfKind(view, 'Gateway')];
+  }
   if (kind === 'Node') {
     const [next, old] = [object, previous].map((one) => standingIn(one as Stored<'Node'>));
     if (sameValue(next, old)) return [];
@@ -94,54 +109,91 @@ function found(view: ObjectView, records: Pick<StoreView, 'get'>, { nowMs, rando
 
 function statusOf(
   view: ObjectView,
-  kind: (typeof KINDS)[number],
+  kind: Kind,
   object: KubernetesObject,
   now: string,
   ports: PortWatch,
+  table: ZoneRoutes,
 ): object | undefined {
   if (kind === 'GatewayClass') {
     const one = object as GatewayClass;
     return one.spec.controllerName === GATEWAY_CONTROLLER ? classStatus(one, now) : undefined;
   }
   if (kind === 'Gateway') {
-    const one = object as Gateway;
-    if (!isOurs(one, view)) return undefined;
-    return gatewayStatus(one, view, now, portsOfOthers(view.list('Node'), ports.table()));
+    const ofOthers = portsOfOthers(view.list('Node'), ports.table());
+    return gatewayStatus(object as Gateway, view, table, now, ofOthers);
   }
   const route = object as GatewayRoute;
-  const status = routeStatus(route, kind, view, now);
+  const status = routeStatus(route, kind, view, table, now);
   return status.parents.length === 0 && route.status === undefined ? undefined : status;
 }
 
-export const gatewayController = (
-  records: Pick<StoreView, 'get'>,
+function notesOf(kind: Kind, about: KubernetesObject, table: ZoneRoutes): readonly Note[] {
+  if (kind === 'GatewayClass') return [];
+  const { namespace = '', name = '' } = about.metadata ?? {};
+  const route = about as GatewayRoute;
+  const isOurs = route.spec.parentRefs?.some((one) => table.gateways.has(parentKey(one, route)));
+  const unsupported = kind !== 'Gateway' && isOurs ? unsupportedIn(route, kind) : undefined;
+  return [
+    ...(unsupported ? [unsupported] : []),
+    ...table.problemsOf({ kind, namespace, name }),
+  ].map(({ reason, message }) => ({
+    kind: GATEWAY_KINDS[kind],
+    about,
+    type: 'Warning',
+    reason,
+    message,
+  }));
+}
+
+export function gatewayController(
+  store: ClaimStore,
   ports: PortWatch,
-): Controller => ({
-  name: NAME,
-  writes: { custom: ['create', 'update-status'] },
-  kinds: [
-    ...Object.values(GATEWAY_KINDS),
-    'CustomResourceDefinition',
-    'Ingress',
-    'Service',
-    'Secret',
-    'Namespace',
-    'Node',
-  ],
-  keysOf,
-  watchRecords: (view, concerned) => ports.watch(() => concerned(allKeys(view))),
-  allKeys,
-  reconcile: (view, key, moment) => {
-    if (key === FOUND) return found(view, records, moment);
-    const [name, namespace, own] = key.split('/') as [(typeof KINDS)[number], string, string];
+  routes: RouteWatch,
+): Controller {
+  const reconcile: Controller['reconcile'] = (view, key, moment) => {
+    if (key === FOUND) return found(view, store.view, moment);
+    const [name, namespace, own] = key.split('/') as [Kind, string, string];
     const kind: KindId = GATEWAY_KINDS[name];
     const object = view.get(kind, namespace, own);
-    const status = object && statusOf(view, name, object, timestamp(moment.nowMs), ports);
-    if (status === undefined || sameValue(status, (object as { status?: object }).status)) {
-      return NO_PLAN;
-    }
-    return {
-      writes: [{ type: 'update', kind, object: { ...object, status } as KubernetesObject }],
-    };
-  },
-});
+    const table = routes.table();
+    const status = object && statusOf(view, name, object, timestamp(moment.nowMs), ports, table);
+    if (object === undefined || status === undefined) return NO_PLAN;
+    // Keys are reconciled often, so a problem that has an Event is not counted again.
+    const notes = notesOf(name, object, table).filter(
+      (note) => noteWrites(view, [note], GATEWAY_DUTY, moment)[0]?.type === 'create',
+    );
+    if (sameValue(status, (object as { status?: object }).status)) return { writes: [], notes };
+    const updated = { ...object, status } as KubernetesObject;
+    return { writes: [{ type: 'update', kind, object: updated }], notes };
+  };
+  const controller: Controller = {
+    name: GATEWAY_DUTY,
+    writes: { custom: ['create', 'update-status'] },
+    kinds: [
+      ...Object.values(GATEWAY_KINDS),
+      'CustomResourceDefinition',
+      'Service',
+      'Secret',
+      'Namespace',
+      'Node',
+    ],
+    keysOf,
+    watchRecords: (view, concerned) => {
+      const raised = (): void => concerned([TABLE]);
+      const stops = [
+        ports.watch(() => concerned(allKeys(view))),
+        watchAlways(store, levelKey, `${levelKey}\0`, { events: raised, skipped: raised }),
+      ];
+      return () => stops.forEach((stop) => stop());
+    },
+    allKeys,
+    reconcile,
+  };
+  return withRouteTable(
+    controller,
+    routes,
+    ({ kind, namespace, name }) => (kind === 'Ingress' ? [] : [`${kind}/${namespace}/${name}`]),
+    () => planClaims(routes.table(), store.view),
+  );
+}

@@ -13,8 +13,6 @@ import type { ClosedNode } from '../../../objects/ingress/ingress-standing.ts';
 import {
   GATEWAY_CONTROLLER,
   GATEWAY_GROUP,
-  listGateway,
-  ROUTE_KINDS,
 } from '../../../objects/ingress/gateway/gateway-kinds.ts';
 import type {
   Gateway,
@@ -25,20 +23,17 @@ import type {
   RouteKind,
   RouteParentStatus,
 } from '../../../objects/ingress/gateway/gateway-kinds.ts';
-import {
-  isOurs,
-  isServed,
-  listenersOf,
-} from '../../../objects/ingress/gateway/gateway-listeners.ts';
+import { isServed } from '../../../objects/ingress/gateway/gateway-listeners.ts';
 import type { JudgedListener, Reason } from '../../../objects/ingress/gateway/gateway-listeners.ts';
 import { backendOf } from '../../../objects/ingress/gateway/backend-references.ts';
 import { addressesOfNode } from '../../../objects/network/machine-ports.ts';
 import { isServedAt, serviceOf } from '../../../objects/ingress/gateway/gateway-address.ts';
 import { GATEWAY_FEATURES } from '../../../objects/ingress/gateway/gateway-features.ts';
-import { filterSettings } from '../../../objects/ingress/gateway/route-filters.ts';
-import { join, means } from '../../../objects/ingress/gateway/route-parents.ts';
-import type { Attachment } from '../../../objects/ingress/gateway/route-parents.ts';
-import { ingressBefore } from '../../../objects/ingress/route-table.ts';
+import type { ReadGateway } from '../../../objects/ingress/gateway/gateway-routes.ts';
+import { join, parentKey } from '../../../objects/ingress/gateway/route-parents.ts';
+import { unsupportedIn } from '../../../objects/ingress/gateway/route-rules.ts';
+import type { RouteProblem } from '../../../objects/ingress/http-routes.ts';
+import type { ZoneRoutes } from '../../../objects/ingress/route-watch.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 
 type View = Pick<ObjectView, 'get' | 'list'>;
@@ -90,16 +85,21 @@ interface GatewayStatus {
   }[];
 }
 
-/** `ofOthers` has the ports that other objects own. */
+/** Undefined for a Gateway of another controller. `ofOthers` has the ports that other objects own. */
 export function gatewayStatus(
   gateway: Gateway,
   view: View,
+  table: ZoneRoutes,
   now: string,
   ofOthers: readonly ClosedNode[] = [],
-): object {
+): object | undefined {
+  const read = table.gateways.get(`${gateway.metadata?.namespace}/${gateway.metadata?.name}`);
+  if (read === undefined) return undefined;
+  const problems = table.problemsOf(read.owner);
+  const overBudget = problems.find(({ reason }) => reason === 'OverBudget');
   const { generation } = gateway.metadata ?? {};
   const old: GatewayStatus | undefined = gateway.status;
-  const listeners = listenersOf(gateway, view);
+  const { listeners, attachedRoutes } = read;
   const nodes = view.list('Node');
   const own = serviceOf(gateway, view);
   const machines = answeringAddresses(view);
@@ -118,12 +118,13 @@ export function gatewayStatus(
     listeners.some(({ door }) => door.port === port);
   const conflicts = toldOf(closed.filter(isWanted));
   const conditions = conditionsOf(old?.conditions, generation, now, {
-    Accepted: acceptance(gateway, listeners),
-    Programmed: !listeners.some(isServed)
-      ? { reason: 'Invalid', message: 'none of its listeners can be served' }
-      : machines.length === 0
-        ? { reason: 'AddressNotAssigned', message: unanswered(closedNodes(nodes)) }
-        : (addressTrouble(gateway, values, conflicts) ?? { message: conflicts }),
+    Accepted: overBudget ?? acceptance(read, problems),
+    Programmed:
+      overBudget !== undefined || !listeners.some(isServed)
+        ? { reason: 'Invalid', message: 'none of its listeners can be served' }
+        : machines.length === 0
+          ? { reason: 'AddressNotAssigned', message: unanswered(closedNodes(nodes)) }
+          : (addressTrouble(gateway, values, conflicts) ?? { message: conflicts }),
   });
   return {
     addresses,
@@ -134,7 +135,7 @@ export function gatewayStatus(
       return {
         name,
         supportedKinds: judged.kinds.map((kind) => ({ group: GATEWAY_GROUP, kind })),
-        attachedRoutes: attachedTo(judged, gateway, listeners, view),
+        attachedRoutes: attachedRoutes.get(judged) ?? 0,
         conditions: listenerConditions(
           judged,
           portVerdict(judged, closed, view),
@@ -147,14 +148,19 @@ export function gatewayStatus(
   };
 }
 
-function acceptance({ spec }: Gateway, listeners: readonly JudgedListener[]): Verdict {
-  if (spec.infrastructure?.parametersRef !== undefined) {
+function acceptance(
+  { gateway, listeners }: ReadGateway,
+  [problem]: readonly RouteProblem[],
+): Verdict {
+  if (gateway.spec.infrastructure?.parametersRef !== undefined) {
     return { reason: 'InvalidParameters', message: 'there are no parameters for Gateways here' };
   }
   const refused = listeners.filter(
     (one) => one.refusal !== undefined || one.conflict !== undefined,
   );
-  if (refused.length === 0) return undefined;
+  if (refused.length === 0) {
+    return problem && { reason: 'ListenersNotValid', message: problem.message, isGood: true };
+  }
   const isUseless = refused.length === listeners.length;
   const names = refused.map(({ listener: { name } }) => name).join(', ');
   return {
@@ -221,46 +227,28 @@ function listenerConditions(
   );
 }
 
-const attachedTo = (
-  judged: JudgedListener,
-  gateway: Gateway,
-  listeners: readonly JudgedListener[],
-  view: View,
-): number =>
-  ROUTE_KINDS.flatMap((kind) =>
-    listGateway(view, kind).filter((route) =>
-      (route.spec.parentRefs ?? [])
-        .filter((parent) => means(parent, route, gateway))
-        .some((parent) => {
-          const joined = join(parent, route, kind, gateway, listeners, view);
-          return (
-            'attachments' in joined &&
-            joined.attachments.some(({ listener }) => listener === judged)
-          );
-        }),
-    ),
-  ).length;
-
 /** What other controllers wrote stays, and each has its place: two that sort it differently would write without end. */
 export function routeStatus(
   route: GatewayRoute,
   kind: RouteKind,
   view: View,
+  table: ZoneRoutes,
   now: string,
 ): { readonly parents: readonly RouteParentStatus[] } {
-  const gateways = listGateway(view, 'Gateway').filter((gateway) => isOurs(gateway, view));
+  const { namespace = '', name = '' } = route.metadata ?? {};
+  const problems = table.problemsOf({ kind, namespace, name });
+  const unsupported = unsupportedIn(route, kind);
   const old = route.status?.parents ?? [];
   const unresolved = unresolvedIn(route, kind, view);
   const own = (route.spec.parentRefs ?? []).flatMap((parentRef): readonly RouteParentStatus[] => {
-    const gateway = gateways.find((one) => means(parentRef, route, one));
-    if (gateway === undefined) return [];
-    const joined = join(parentRef, route, kind, gateway, listenersOf(gateway, view), view);
+    const parent = parentKey(parentRef, route);
+    const read = table.gateways.get(parent);
+    if (read === undefined) return [];
+    const joined = join(parentRef, route, kind, read.gateway, read.listeners, view);
     const before = old.find((one) => isSameParent(one, parentRef))?.conditions;
     const verdicts = {
       Accepted:
-        'attachments' in joined
-          ? (unsupportedIn(route) ?? takenFrom(joined.attachments, kind, view))
-          : joined,
+        'attachments' in joined ? (unsupported ?? problemVerdict(problems, parent)) : joined,
       ResolvedRefs: unresolved,
     };
     const conditions = conditionsOf(before, route.metadata?.generation, now, verdicts);
@@ -274,24 +262,15 @@ export function routeStatus(
   return { parents: [...kept, ...own.filter((one) => !kept.includes(one))] };
 }
 
-/** Hosts that Ingresses have, though this route asks for them. */
-function takenFrom(attachments: readonly Attachment[], kind: RouteKind, view: View): Verdict {
-  if (kind !== 'TLSRoute') return undefined;
-  const places = attachments.flatMap(({ listener, hosts }) =>
-    hosts.map((host) => ({ port: listener.door.port, host })),
+/** A route that loses a path to another one is still accepted, as the Gateway API prescribes. */
+function problemVerdict(all: readonly RouteProblem[], parent: string): Verdict {
+  const problems = all.filter(
+    (one) => (one.parent ?? parent) === parent && one.reason !== 'PathTaken',
   );
-  const taken = places.flatMap((place) => {
-    const owner = ingressBefore(view, place);
-    return owner === undefined ? [] : [{ ...place, owner }];
-  });
-  const [first] = taken;
-  if (first === undefined) return undefined;
-  const { namespace, name } = first.owner;
-  return {
-    reason: 'HostnameTaken',
-    message: `${first.host} belongs to Ingress ${namespace}/${name}, which has a certificate for it`,
-    ...(taken.length < places.length && { isGood: true }),
-  };
+  const problem = problems.find(({ isPartial }) => isPartial !== true) ?? problems[0];
+  if (problem === undefined) return undefined;
+  const reason = problem.reason === 'ProxyRejected' ? 'UnsupportedValue' : problem.reason;
+  return { reason, message: problem.message, ...(problem.isPartial === true && { isGood: true }) };
 }
 
 const isSameParent = (
@@ -303,15 +282,6 @@ const isSameParent = (
   parentRef.namespace === namespace &&
   parentRef.sectionName === sectionName &&
   parentRef.port === port;
-
-const unsupportedIn = ({ spec }: GatewayRoute): Reason | undefined =>
-  (spec.rules ?? [])
-    .flatMap(({ filters = [], backendRefs = [] }) => [
-      filters,
-      ...backendRefs.map((ref) => ref.filters ?? []),
-    ])
-    .map((filters) => filterSettings(filters, { type: 'prefix', path: '/' }).problem)
-    .find((problem) => problem !== undefined);
 
 const unresolvedIn = (
   { metadata, spec }: GatewayRoute,

@@ -137,7 +137,13 @@ describe('the routes of Ingresses', () => {
     assert.equal(answer(routes, 'x.org/bar'), 'b');
     assert.deepEqual(
       routes.problems.map(({ owner, reason, message }) => [owner.name, reason, message]),
-      [['b', 'PathTaken', 'x.org with the path /foo belongs to Ingress default/z, which is older']],
+      [
+        [
+          'b',
+          'PathTaken',
+          'x.org with the path /foo belongs to Ingress default/z, which claimed it first',
+        ],
+      ],
     );
   });
 

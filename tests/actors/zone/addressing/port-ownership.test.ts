@@ -8,6 +8,7 @@ import { routesOf } from '../../../../actors/node/routing/route-table.ts';
 import { placesHere } from '../../../../actors/node/routing/services/owned-ports.ts';
 import { GATEWAY_KINDS } from '../../../../actors/objects/ingress/gateway/gateway-kinds.ts';
 import type { Gateway } from '../../../../actors/objects/ingress/gateway/gateway-kinds.ts';
+import { createRouteWatch } from '../../../../actors/objects/ingress/route-watch.ts';
 import { portsOfOthers } from '../../../../actors/objects/ingress/ingress-standing.ts';
 import { createPortWatch } from '../../../../actors/objects/network/port-watch.ts';
 import { objectKey, storeKey } from '../../../../actors/objects/store/object-keys.ts';
@@ -76,7 +77,7 @@ async function createWorld(level = 3) {
   }
   const controllers = [
     loadBalancerController(store, createPortWatch(store, view), [PEER_PORT]),
-    ingressStatusController(createPortWatch(store, view)),
+    ingressStatusController(createPortWatch(store, view), createRouteWatch(store, view)),
   ].map((controller) => {
     const queue = new Set(controller.allKeys(view));
     const add = (keys: readonly string[]): void => keys.forEach((key) => queue.add(key));
@@ -145,6 +146,7 @@ async function createWorld(level = 3) {
       const status = gatewayStatus(
         front,
         view,
+        createRouteWatch(store, view).table(),
         '',
         portsOfOthers(view.list('Node'), ports.table()),
       );

@@ -2,7 +2,8 @@
 
 import assert from 'node:assert/strict';
 import type { Ingress } from 'kubernetes-types/networking/v1.d.ts';
-import type { KindAndObject } from '../../../../actors/objects/objects.ts';
+import { createRouteWatch } from '../../../../actors/objects/ingress/route-watch.ts';
+import type { KindAndObject, ObjectView } from '../../../../actors/objects/objects.ts';
 import { acmeWishes } from '../../../../actors/zone/ingress/acme/acme-wishes.ts';
 import { GATEWAY_KINDS } from '../../../../actors/objects/ingress/gateway/gateway-kinds.ts';
 import type { GatewayCondition } from '../../../../actors/objects/ingress/gateway/gateway-kinds.ts';
@@ -16,9 +17,16 @@ import { createMemoryStore } from '../../objects/memory-store.ts';
 import { ingressStatusController } from '../../../../actors/zone/ingress/ingress-status-controller.ts';
 import { createSeededRandom } from '../../../../runtime/index.ts';
 import { createAuthority } from '../../api/certificates.ts';
+import { classes } from '../../objects/ingress/proxy-objects.ts';
 import { viewOf } from '../../objects/view-of.ts';
 
 const moment = { nowMs: Date.parse('2026-01-01T00:01:00Z'), random: createSeededRandom(1) };
+
+const routesIn = (view: ObjectView) => createRouteWatch(createMemoryStore(), view);
+const notesIn = (view: ObjectView) =>
+  ingressNotes(routesIn(view)).reconcile(view, 'default/shop', moment).notes ?? [];
+const wishesIn = (view: ObjectView, nowMs: number) =>
+  acmeWishes(view, nowMs, routesIn(view).table());
 
 const classOf = (annotations: Readonly<Record<string, string>> = {}): KindAndObject => ({
   kind: 'IngressClass',
@@ -79,6 +87,7 @@ describe('an Ingress is told', () => {
     ]);
     const { writes } = ingressStatusController(
       createPortWatch(createMemoryStore(), view),
+      routesIn(view),
     ).reconcile(view, 'default/shop', moment);
     const { status } = writes[0]!.object as Ingress;
     assert.deepEqual(status?.loadBalancer?.ingress, [{ ip: '192.0.2.1' }, { ip: '192.0.2.2' }]);
@@ -86,7 +95,7 @@ describe('an Ingress is told', () => {
 
   it('what is missing, and why no machine answers', () => {
     const view = viewOf([classOf(), shop, node('a', '192.0.2.1', 'ProxyMissing', 'no haproxy')]);
-    const { notes = [] } = ingressNotes().reconcile(view, 'default/shop', moment);
+    const notes = notesIn(view);
     assert.deepEqual(
       notes.map(({ reason, message }) => [reason, message]),
       [
@@ -99,10 +108,7 @@ describe('an Ingress is told', () => {
 
   it('why no authority is asked for its certificate', () => {
     const notesWith = (annotations: Readonly<Record<string, string>>): readonly string[] =>
-      (
-        ingressNotes().reconcile(viewOf([classOf(annotations), shop]), 'default/shop', moment)
-          .notes ?? []
-      )
+      notesIn(viewOf([classOf(annotations), shop]))
         .filter(({ reason }) => reason === 'CertificateNotAsked')
         .map(({ message }) => message);
     const terms = { 'acme.skein.dev/terms': 'agreed' };
@@ -123,7 +129,8 @@ describe('the owner of a Gateway is told', () => {
         listeners: [{ name: 'web', port: 8081, protocol: 'HTTP' }],
       },
     };
-    const status = gatewayStatus(gateway, viewOf(nodes), '2026-01-01T00:00:00Z') as {
+    const view = viewOf([...nodes, ...classes(), { kind: GATEWAY_KINDS.Gateway, object: gateway }]);
+    const status = gatewayStatus(gateway, view, routesIn(view).table(), '2026-01-01T00:00:00Z') as {
       readonly listeners: readonly { readonly conditions: readonly GatewayCondition[] }[];
     };
     return status.listeners[0]!.conditions.filter(({ type }) => type === 'Accepted').map(
@@ -169,8 +176,20 @@ describe('the status of a route', () => {
         metadata: { name: 'stream', namespace: 'default' },
         spec: { parentRefs: [{ name: 'front' }], hostnames },
       };
-      const view = viewOf([...gateway, classOf(), shop, ...more]);
-      const { parents } = routeStatus(route, 'TLSRoute', view, '2026-01-01T00:00:00Z');
+      const view = viewOf([
+        ...gateway,
+        classOf(),
+        shop,
+        { kind: GATEWAY_KINDS.TLSRoute, object: route },
+        ...more,
+      ]);
+      const { parents } = routeStatus(
+        route,
+        'TLSRoute',
+        view,
+        routesIn(view).table(),
+        '2026-01-01T00:00:00Z',
+      );
       const found = parents[0]!.conditions.find(({ type }) => type === 'Accepted')!;
       return `${found.status} ${found.reason}`;
     };
@@ -188,7 +207,13 @@ describe('the status of a route', () => {
     const metadata = { name: 'shop', namespace: 'default' };
     const spec = { parentRefs: [{ name: 'front' }, { name: 'foreign' }] };
     const now = '2026-01-01T00:00:00Z';
-    const { parents } = routeStatus({ metadata, spec }, 'HTTPRoute', view, now);
+    const { parents } = routeStatus(
+      { metadata, spec },
+      'HTTPRoute',
+      view,
+      routesIn(view).table(),
+      now,
+    );
     const foreign = {
       parentRef: { name: 'foreign' },
       controllerName: 'example.org/gateway',
@@ -199,7 +224,10 @@ describe('the status of a route', () => {
       [foreign, ...parents],
     ]) {
       const route = { metadata, spec, status: { parents: both } };
-      assert.deepEqual(routeStatus(route, 'HTTPRoute', view, now).parents, both);
+      assert.deepEqual(
+        routeStatus(route, 'HTTPRoute', view, routesIn(view).table(), now).parents,
+        both,
+      );
     }
   });
 });
@@ -211,7 +239,7 @@ describe('a certificate is wanted', () => {
 
   it('only with a server and consent to its terms', () => {
     const count = (annotations: Readonly<Record<string, string>>): number =>
-      acmeWishes(viewOf([classOf(annotations), shop]), nowMs).length;
+      wishesIn(viewOf([classOf(annotations), shop]), nowMs).length;
     assert.deepEqual([count({}), count(server), count(agreed)], [0, 0, 1]);
   });
 
@@ -226,7 +254,7 @@ describe('a certificate is wanted', () => {
       },
     });
     const isDue = (atMs: number, ...more: readonly KindAndObject[]): boolean =>
-      acmeWishes(viewOf([classOf(agreed), shop, ...more]), atMs).length > 0;
+      wishesIn(viewOf([classOf(agreed), shop, ...more]), atMs).length > 0;
     const ours = secret({ 'skein.dev/acme': 'true' });
     // It holds for an hour from now on, and since an hour.
     const issuedMs = Date.now();

@@ -13,7 +13,7 @@ const placesIn = (text: string): ReadonlyMap<string, number> =>
 
 /**
  * Whether the proxy can listen where the next configuration wants it, beside where it does already. Errors: conflict,
- * forbidden; with the port in the details if all others can be served without it. No Gateway gets those that are `kept`
+ * forbidden; with the ports in the details if all others can be served without them. No Gateway gets those that are `kept`
  * for the peer: it may not listen there yet, and could not start while the proxy does.
  */
 export async function checkPlaces(
@@ -22,20 +22,26 @@ export async function checkPlaces(
   kept: readonly number[] = [],
 ): Promise<Result<void>> {
   const held = placesIn(running);
+  let first: { readonly code: string; readonly at: string } | undefined;
+  const marks = new Set<string>();
   for (const [at, port] of placesIn(next)) {
     const isUsual = USUAL_DOORS.some((door) => door.port === port);
     const isKept = !isUsual && kept.some((one) => at.endsWith(`:${one}`));
     const code = isKept ? 'EADDRINUSE' : held.has(at) ? undefined : await refusalAt(at);
-    const details = isUsual ? {} : { refused: doorMark(port) };
-    if (code === 'EADDRINUSE') {
-      return failed(new SkeinError('conflict', `another program listens on ${at}`, details));
-    }
-    if (code === 'EACCES') {
-      return failed(new SkeinError('forbidden', `only root may listen on ${at}`, details));
-    }
+    if (code !== 'EADDRINUSE' && code !== 'EACCES') continue;
+    if (isUsual) return failed(portError(code, at, {}));
+    first ??= { code, at };
+    if (code === first.code) marks.add(doorMark(port));
   }
-  return ok(undefined);
+  if (first === undefined) return ok(undefined);
+  const at = marks.size === 1 ? first.at : 'this port';
+  return failed(portError(first.code, at, { refused: [...marks].join('\n') }));
 }
+
+const portError = (code: string, at: string, details: SkeinError['details']): SkeinError =>
+  code === 'EACCES'
+    ? new SkeinError('forbidden', `only root may listen on ${at}`, details)
+    : new SkeinError('conflict', `another program listens on ${at}`, details);
 
 function refusalAt(at: string): Promise<string | undefined> {
   const [, host, port] = /^\[?(.*?)\]?:(\d+)$/.exec(at)!;

@@ -21,6 +21,8 @@ import { wait } from '../../../../../runtime/index.ts';
 import type { HttpProxy } from '../http-proxy.ts';
 import { ADMIN_SOCKET, CONFIGURATION, filesOf, OWN_CERTIFICATE } from '../proxy-files.ts';
 import type { ProxyPlace } from '../proxy-files.ts';
+import { findRejected, newParts } from '../proxy-probe.ts';
+import type { Probe } from '../proxy-probe.ts';
 import type { ProxySite } from '../proxy-site.ts';
 import { updateOf } from '../proxy-update.ts';
 import type { LoadedSite } from '../proxy-update.ts';
@@ -34,6 +36,7 @@ const PID_FILE = 'haproxy.pid';
 /** What the running proxy has, for a peer that starts later. */
 const RUNNING = 'running.json';
 const NEXT = 'next.cfg';
+const PROBE = 'probe.cfg';
 
 /** How long a proxy may take to load its configuration, and how often it is asked. */
 const LOAD_LIMIT_MS = 15_000;
@@ -58,6 +61,7 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
   const { directory, clock } = options;
   const at = (name: string): string => join(directory, name);
   let known: Running | undefined;
+  let written: ReadonlyMap<string, string> = new Map();
   /** Of the process that keeps the others, when it answered last. */
   let lastPid: number | undefined;
 
@@ -113,10 +117,27 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
   };
 
   /** Whether a proxy takes what was written for it. */
-  const checkNext = async (program: string, isRunning: boolean): Promise<Result<void>> => {
+  const checkNext = async (
+    program: string,
+    site: LoadedSite,
+    isRunning: boolean,
+  ): Promise<Result<void>> => {
     const running = isRunning ? await readFile(at(CONFIGURATION), 'utf8').catch(() => '') : '';
     const places = await checkPlaces(await readFile(at(NEXT), 'utf8'), running, options.ownPorts);
-    return places.ok ? check(program, directory, NEXT) : places;
+    if (!places.ok) return places;
+    const faults = await check(program, directory, NEXT);
+    if (faults === undefined) return ok(undefined);
+    const probe: Probe = async (text) => {
+      await put(PROBE, text);
+      return (await check(program, directory, PROBE))?.lines;
+    };
+    let rejected: readonly string[] = [];
+    for (const parts of newParts(site, known?.site)) {
+      if (rejected.length === 0) rejected = await findRejected(parts, probe);
+    }
+    const details = rejected.length === 0 ? {} : { refused: rejected.join('\n') };
+    const message = `the proxy refuses its configuration: ${faults.why}`;
+    return failed(new SkeinError('invalid', message, details));
   };
 
   const load = async (program: string, isRunning: boolean): Promise<Result<void>> => {
@@ -167,13 +188,18 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
     const done = told.commands && (await command(at(ADMIN_SOCKET), told.commands));
     const { next } = done?.ok === true ? told : updateOf(undefined, site);
     const files = filesOf(next, place);
+    // Most files are certificates, and few of them change.
+    const same = written;
+    written = new Map();
     for (const [name, text] of files) {
-      await put(name === CONFIGURATION && done?.ok !== true ? NEXT : name, text);
+      if (name === CONFIGURATION) await put(done?.ok === true ? name : NEXT, text);
+      else if (!isRunning || same.get(name) !== text) await put(name, text);
     }
+    written = files;
     if (done?.ok !== true) {
       // Commands may have worked in part. Otherwise it still runs what it ran.
       if (done !== undefined) known = undefined;
-      const checked = await checkNext(program, isRunning);
+      const checked = await checkNext(program, next, isRunning);
       if (!checked.ok) return checked;
       known = undefined;
       const loaded = await load(program, isRunning);

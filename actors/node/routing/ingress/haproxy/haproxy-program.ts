@@ -6,9 +6,7 @@ import { readdir, readlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { failed, ok, SkeinError } from '../../../../../runtime/index.ts';
 import type { Result } from '../../../../../runtime/index.ts';
-import { refusedAt } from '../proxy-files.ts';
 import type { ProxyUser } from '../proxy-files.ts';
-import { certificateMark } from '../proxy-site.ts';
 import { spawnUnprotected } from '../../../../objects/processes/peer-protection.ts';
 
 /** Services of the system often have a short PATH. */
@@ -75,28 +73,26 @@ export async function stopOrphan(directory: string): Promise<void> {
   }
 }
 
-/** Reads a configuration without using it. Errors: invalid, with what is to blame in its details if that is known. */
+export interface ConfigurationFaults {
+  readonly why: string;
+  /** The numbers of the lines that its alerts name. */
+  readonly lines: readonly number[];
+}
+
+/** Reads a configuration without using it. Undefined if it is valid. */
 export async function check(
   program: string,
   directory: string,
   name: string,
-): Promise<Result<void>> {
+): Promise<ConfigurationFaults | undefined> {
   const { code, said } = await run(program, directory, ['-c', '-f', name]);
-  if (code === 0) return ok(undefined);
-  const read = (file: string): string => readFileSync(join(directory, file), 'utf8');
-  const why = alertIn(said);
-  const place = new RegExp(String.raw`${name.replaceAll('.', String.raw`\.`)}:(\d+)`);
-  // Warnings name lines as well, and often come first.
-  const line = (place.exec(why) ?? place.exec(said))?.[1];
-  // Certificates are read at the line that listens.
-  const file = /'crt-list'.*'(?:[^']*\/)?([^/']+_[^/']+\.pem)'/.exec(why)?.[1];
-  const ofLine = line === undefined ? undefined : refusedAt(read(name), Number(line));
-  const refused = file === undefined ? ofLine : certificateMark(file, read(file));
-  return failed(
-    new SkeinError('invalid', `the proxy refuses its configuration: ${why}`, {
-      ...(refused !== undefined && { refused }),
-    }),
+  if (code === 0) return undefined;
+  // Only the first place in an alert counts: the rest may quote a user. The line at which it gives up has no fault.
+  const place = new RegExp(String.raw`^\[ALERT\].*?${name.replace('.', '[.]')}:(\d+)(.*)`, 'gm');
+  const alerts = [...said.matchAll(place)].filter(
+    ([, , rest]) => !/^\W*too many fatal/.test(rest!),
   );
+  return { why: alertIn(said), lines: alerts.map(([, line]) => Number(line)) };
 }
 
 /** Resolves when it answers requests. Errors: conflict, forbidden, unavailable. */

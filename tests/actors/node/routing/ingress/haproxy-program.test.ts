@@ -21,21 +21,20 @@ describe('the program HAProxy', () => {
     return path;
   };
 
-  it('refuses the section of its first alert, whatever it warns of before', async () => {
+  it('names the lines of its alerts, whatever it warns of or quotes', async () => {
     write('next.cfg', ['backend good', '  old words', 'backend bad', '  wrong words']);
     const program = write(
       'program',
       [
         '#!/bin/sh',
         'echo "[WARNING]  (7) : config : parsing [next.cfg:2] : these words are old" >&2',
-        'echo "[ALERT]    (7) : config : parsing [next.cfg:4] : these words are wrong" >&2',
+        'echo "[ALERT]    (7) : config : parsing [next.cfg:4] : next.cfg:1 is wrong" >&2',
         'exit 1',
       ],
       0o755,
     );
     const checked = await check(program, directory, 'next.cfg');
-    assert.ok(!checked.ok);
-    assert.equal(checked.error.details['refused'], 'bad');
+    assert.deepEqual(checked?.lines, [4]);
   });
 
   it('gets no port of the peer, which may not listen there yet', async () => {

@@ -12,6 +12,7 @@ import {
   SkeinError,
 } from '../../../../../runtime/index.ts';
 import type { Result } from '../../../../../runtime/index.ts';
+import { createMemoryStore } from '../../../objects/memory-store.ts';
 import { viewOf } from '../../../objects/view-of.ts';
 
 /** One Ingress at a proxy that answers with `next`, in virtual time. */
@@ -62,6 +63,7 @@ function startScene() {
   const ingress = system.spawn('ingress', ingressActor, {
     nodeName: 'a',
     view,
+    store: createMemoryStore(),
     mesh: {
       member: () => undefined,
       memberNamed: () => undefined,

@@ -39,6 +39,10 @@ export interface IngressScene {
   readonly endPod: (pod: Server) => void;
   /** Serves these objects, without what the proxy refuses, as the actor does. */
   readonly serve: (...objects: readonly KindAndObject[]) => Promise<Result<void>>;
+  /** The names of the objects that were last served in part, each with the part that is missing. */
+  readonly rejected: () => readonly string[];
+  /** How often the proxy was given a site. */
+  readonly rounds: () => number;
   readonly ask: (url: string, options?: RequestOptions & { body?: string }) => Promise<Answer>;
   /** Calls when the proxy has ended by itself. Returns a function that stops it. */
   readonly onEnd: (ended: () => void) => () => void;
@@ -91,6 +95,8 @@ export async function createIngressScene(own: Issued): Promise<IngressScene> {
   const pods = new Map<Server, string>();
   let proxy = proxyOfPeer();
   const refused = new Set<string>();
+  const rejected = new Set<string>();
+  let rounds = 0;
   const serversOf = ({ service }: { readonly service: string }): readonly ProxyServer[] =>
     [...pods]
       .filter(([, name]) => name === service)
@@ -115,12 +121,21 @@ export async function createIngressScene(own: Issued): Promise<IngressScene> {
       }));
       const routes = httpRoutes(viewOf([ourClass, ...services, ...objects]));
       for (;;) {
-        const served = await proxy.serve(siteOf(routes, serversOf, {}, refused));
-        const mark = served.ok ? undefined : served.error.details['refused'];
-        if (typeof mark !== 'string' || refused.has(mark)) return served;
-        refused.add(mark);
+        rounds++;
+        rejected.clear();
+        const site = siteOf(routes, serversOf, {}, refused, (_mark, { owner, part }) => {
+          rejected.add(`${owner.name} ${part}`);
+        });
+        const served = await proxy.serve(site);
+        const marks = served.ok
+          ? []
+          : (served.error.details['refused']?.toString().split('\n') ?? []);
+        if (marks.every((mark) => refused.has(mark))) return served;
+        for (const mark of marks) refused.add(mark);
       }
     },
+    rejected: () => [...rejected],
+    rounds: () => rounds,
     ask: (url, options = {}) => askAt(url, url.startsWith('https') ? httpsPort : httpPort, options),
     onEnd: (ended) => proxy.onEnd(ended),
     nextPeer: () => (proxy = proxyOfPeer()),

@@ -66,6 +66,7 @@ describe('the servers of the proxy', () => {
       fallback: undefined,
       streams: [],
       certificates: [],
+      tlsHosts: [],
       problems: [],
     };
     const serversWithout = (...refused: readonly string[]): number =>

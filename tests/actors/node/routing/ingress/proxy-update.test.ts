@@ -17,7 +17,7 @@ function siteWith(paths: Readonly<Record<string, string>>): ProxySite {
     settings: {},
   }));
   const hosts = [{ port: 80, host: 'x.org', routes }];
-  const nothing = { doors: [], streams: [], certificates: [], problems: [] };
+  const nothing = { doors: [], streams: [], certificates: [], tlsHosts: [], problems: [] };
   const table = { ...nothing, hosts, fallback: undefined };
   return siteOf(table, () => [{ address: '10.0.0.1', port: 80, weight: 1 }]);
 }

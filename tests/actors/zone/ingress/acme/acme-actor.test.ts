@@ -5,6 +5,7 @@ import type { Ingress, IngressClass } from 'kubernetes-types/networking/v1.d.ts'
 import { acmeDuty } from '../../../../../actors/zone/ingress/acme/acme-actor.ts';
 import type { AcmeClient } from '../../../../../actors/zone/ingress/acme/acme-client.ts';
 import { challengeAnswers } from '../../../../../actors/objects/ingress/acme-challenges.ts';
+import { createRouteWatch } from '../../../../../actors/objects/ingress/route-watch.ts';
 import { failed, ok, SkeinError } from '../../../../../runtime/index.ts';
 import { createZone } from '../../duties/zone.ts';
 
@@ -45,7 +46,9 @@ describe('the duty for certificates', () => {
           : ok({ chain: 'chain', key: 'key' });
       },
     };
-    for (const peer of zone.peers) peer.sit([acmeDuty(peer.objects, client)]);
+    for (const { sit, store, objects } of zone.peers) {
+      sit([acmeDuty(objects, client, createRouteWatch(store, objects.view))]);
+    }
     const { objects } = first!;
     void objects.write([
       { type: 'create', kind: 'IngressClass', object: ours },

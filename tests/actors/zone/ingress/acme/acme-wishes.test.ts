@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { acmeWishes } from '../../../../../actors/zone/ingress/acme/acme-wishes.ts';
+import { httpRoutes } from '../../../../../actors/objects/ingress/route-table.ts';
 import type { KindAndObject } from '../../../../../actors/objects/objects.ts';
 import { createAuthority } from '../../../api/certificates.ts';
 import { viewOf } from '../../../objects/view-of.ts';
@@ -27,8 +28,10 @@ const ingress = (name: string): KindAndObject => ({
 
 describe('the certificates that an authority is asked for', () => {
   it('have the hosts of all Ingresses that share a Secret, and are not asked for again', async () => {
-    const wished = (...more: readonly KindAndObject[]) =>
-      acmeWishes(viewOf([ours, ingress('a'), ingress('b'), ...more]), Date.now());
+    const wished = (...more: readonly KindAndObject[]) => {
+      const view = viewOf([ours, ingress('a'), ingress('b'), ...more]);
+      return acmeWishes(view, Date.now(), httpRoutes(view));
+    };
     assert.deepEqual(
       wished().map(({ secret, hosts }) => [secret, hosts]),
       [['shared', ['a.org', 'b.org']]],

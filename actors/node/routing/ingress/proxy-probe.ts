@@ -1,0 +1,91 @@
+// A configuration that only tests parts of a site, each in a section of its own, so that one run of HAProxy finds many faults. Pure.
+
+import { sectionText } from './proxy-files.ts';
+import { patternWord } from './proxy-lines.ts';
+import { certificateFile, certificateMark, patternMark } from './proxy-site.ts';
+import type { LoadedSite } from './proxy-update.ts';
+
+export interface SitePart {
+  /** Names it in the set of what is refused. */
+  readonly mark: string;
+  readonly lines: readonly string[];
+}
+
+/**
+ * The parts that are not in the running site, in the order in which to test them. HAProxy reports some 50 regular
+ * expressions and certificates in a run, but stops at the first rule that uses a bad expression.
+ */
+export function newParts(
+  site: LoadedSite,
+  running: LoadedSite | undefined,
+): readonly (readonly SitePart[])[] {
+  const known = new Set(running && partsOf(running).flatMap((all) => all.map(({ mark }) => mark)));
+  return partsOf(site).map((all) => all.filter(({ mark }) => !known.has(mark) && known.add(mark)));
+}
+
+const partsOf = ({ patterns = [], certificates, sections }: LoadedSite): readonly SitePart[][] => [
+  [
+    ...patterns.map((pattern, i) => ({
+      mark: patternMark(pattern),
+      lines: [`backend pattern-${i}`, `  acl probe path -m reg ${patternWord(pattern)}`],
+    })),
+    ...certificates.map(({ secret, pem }, i) => ({
+      mark: certificateMark(secret, pem),
+      lines: [`frontend tls-${i}`, `  bind unix@probe-${i} ssl crt ${certificateFile(secret)}`],
+    })),
+  ],
+  sections.map((section) => ({ mark: section.name, lines: sectionText(section) })),
+];
+
+const HEAD: readonly string[] = [
+  'global',
+  '  httpclient.ssl.verify none',
+  '  tune.ssl.default-dh-param 2048',
+  'defaults',
+  '  mode http',
+  '  timeout connect 1s',
+  '  timeout client 1s',
+  '  timeout server 1s',
+  'frontend probe',
+  '  bind unix@probe',
+];
+
+export const probeText = (parts: readonly SitePart[]): string =>
+  [...HEAD, ...parts.flatMap(({ lines }) => lines), ''].join('\n');
+
+/** The parts that have these lines of `probeText`. */
+export function partsAt(parts: readonly SitePart[], numbers: readonly number[]): SitePart[] {
+  let end = HEAD.length;
+  return parts.filter(({ lines }) => {
+    const start = end;
+    end += lines.length;
+    return numbers.some((number) => number > start && number <= end);
+  });
+}
+
+/** Tests parts. Resolves with undefined if HAProxy accepts them, otherwise with the line numbers of its alerts. */
+export type Probe = (text: string) => Promise<readonly number[] | undefined>;
+
+const PARTS_PER_RUN = 1_000;
+
+/** The marks of the parts that HAProxy rejects. Faults without a line number are found by bisection. */
+export async function findRejected(parts: readonly SitePart[], probe: Probe): Promise<string[]> {
+  const rejected: string[] = [];
+  let [start, size] = [0, PARTS_PER_RUN];
+  while (start < parts.length) {
+    const batch = parts.slice(start, start + size);
+    const numbers = await probe(probeText(batch));
+    const named = partsAt(batch, numbers ?? []);
+    const blamed = numbers !== undefined && batch.length === 1 ? batch : named;
+    if (numbers !== undefined && blamed.length === 0) {
+      // If HAProxy fails without any part, none of them is to blame.
+      if (size === PARTS_PER_RUN && (await probe(probeText([]))) !== undefined) break;
+      size = Math.ceil(batch.length / 2);
+      continue;
+    }
+    rejected.push(...blamed.map(({ mark }) => mark));
+    start += blamed.length === 0 ? batch.length : batch.indexOf(blamed.at(-1)!) + 1;
+    if (blamed.length > 0) size = PARTS_PER_RUN;
+  }
+  return rejected;
+}

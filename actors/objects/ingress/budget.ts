@@ -1,0 +1,82 @@
+// The budget of the proxy's configuration: what objects cost in entries, and which of them fit. Pure.
+
+import type { RouteOwner, RouteProblem } from './http-routes.ts';
+
+export const TOTAL_ENTRIES_LIMIT = 100_000;
+export const NAMESPACE_ENTRIES_LIMIT = 50_000;
+
+/** A section of HAProxy with its servers. A path costs one entry at each host and port. */
+export const SECTION_ENTRIES = 8;
+export const LISTENER_ENTRIES = 20;
+const TEXT_PER_ENTRY = 256;
+
+/** What a value adds by its length. */
+export const textEntries = (value: unknown): number =>
+  Math.floor(JSON.stringify(value).length / TEXT_PER_ENTRY);
+
+export const certificateEntries = (pem: string): number => 2 + Math.floor(pem.length / 2_048);
+
+export interface Expense {
+  readonly owner: RouteOwner;
+  readonly entries: number;
+}
+
+export interface NamespaceUsage {
+  readonly namespace: string;
+  readonly entries: number;
+  /** The number of its objects that do not fit. */
+  readonly refused: number;
+}
+
+export interface Budget {
+  readonly refused: ReadonlySet<Expense>;
+  readonly problems: readonly RouteProblem[];
+  readonly usage: readonly NamespaceUsage[];
+}
+
+/** The max-min fair share: the largest cap under which all demands together fit into `total`. Infinity if they fit anyway. */
+export function fairShare(demands: readonly number[], total: number): number {
+  let left = total;
+  for (const [i, demand] of demands.toSorted((a, b) => a - b).entries()) {
+    const share = Math.floor(left / (demands.length - i));
+    if (demand > share) return share;
+    left -= demand;
+  }
+  return Infinity;
+}
+
+/**
+ * Each namespace spends its share on its objects in the order given. Its share is never less than its inherited usage, and
+ * nothing is limited until that has been recorded.
+ */
+export function divideBudget(
+  expenses: readonly Expense[],
+  inheritedUsage: ReadonlyMap<string, number> | undefined,
+): Budget {
+  const spend = (cap: number): Budget => {
+    const usage = new Map<string, { namespace: string; entries: number; refused: number }>();
+    const refused = new Set<Expense>();
+    const problems: RouteProblem[] = [];
+    for (const expense of expenses) {
+      const { owner, entries } = expense;
+      const { namespace } = owner;
+      const used = usage.get(namespace) ?? { namespace, entries: 0, refused: 0 };
+      usage.set(namespace, used);
+      const share = Math.max(cap, inheritedUsage?.get(namespace) ?? 0);
+      if (used.entries + entries <= share) {
+        used.entries += entries;
+        continue;
+      }
+      used.refused++;
+      refused.add(expense);
+      const message = `it is not served: it needs ${entries} entries of the proxy's configuration, and its namespace may use ${share} in all`;
+      problems.push({ owner, reason: 'OverBudget', message });
+    }
+    return { refused, problems, usage: [...usage.values()] };
+  };
+  if (inheritedUsage === undefined) return spend(Infinity);
+  const alone = spend(NAMESPACE_ENTRIES_LIMIT);
+  const demands = alone.usage.map(({ entries }) => entries);
+  const share = fairShare(demands, TOTAL_ENTRIES_LIMIT);
+  return share < NAMESPACE_ENTRIES_LIMIT ? spend(share) : alone;
+}

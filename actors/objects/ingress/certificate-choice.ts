@@ -1,0 +1,63 @@
+// Chooses the one certificate that each host is shown at each port. Pure.
+
+import type { Certificate } from './certificates.ts';
+import type { Claim, Claims } from './claims.ts';
+import type { HostOwners } from './host-owners.ts';
+import { ownerKey, ownerName, placeKey, wildcardOf } from './http-routes.ts';
+import type { HostPlace, RouteOwner, RouteProblem } from './http-routes.ts';
+
+/** Declared also while the Secret is missing, so that the claim keeps its ticket. */
+export const certificateClaim = (claims: Claims, owner: RouteOwner, place: HostPlace): Claim =>
+  claims.declare(owner.namespace, `${ownerKey(owner)} certificate ${placeKey(place)}`);
+
+interface Choice {
+  readonly certificate: Certificate;
+  readonly place: HostPlace;
+  readonly claim: Claim;
+}
+
+/** `candidates` has the oldest object first, and only hosts that each may use. `served` has the hosts with routes. */
+export function chooseCertificates(
+  candidates: readonly Certificate[],
+  served: readonly HostPlace[],
+  claims: Claims,
+  owners: HostOwners,
+  problems: RouteProblem[],
+): readonly Certificate[] {
+  const all = candidates.flatMap((certificate) =>
+    certificate.hosts.map((host): Choice => {
+      const place = { port: certificate.port, host };
+      return { certificate, place, claim: certificateClaim(claims, certificate.owner, place) };
+    }),
+  );
+  const chosen = new Map<string, Choice>();
+  for (const choice of all) {
+    const first = chosen.get(placeKey(choice.place));
+    if (first === undefined || choice.claim.ticket < first.claim.ticket) {
+      chosen.set(placeKey(choice.place), choice);
+    }
+  }
+  for (const { claim } of chosen.values()) claim.take();
+  for (const { certificate, place } of all) {
+    const [{ owner }, first] = [certificate, chosen.get(placeKey(place))!.certificate];
+    if (first.owner.namespace === owner.namespace) continue;
+    const message = `${place.host || 'any host'} keeps the certificate of ${ownerName(first.owner)}, which claimed it first`;
+    problems.push({ owner, reason: 'CertificateTaken', message });
+  }
+  // A host that is shown the default certificate keeps it when another namespace brings one for a wildcard.
+  for (const place of served) {
+    const at = (host: string): Choice | undefined => chosen.get(placeKey({ ...place, host }));
+    const [wildcard, standard] = [at(wildcardOf(place.host)), at('')];
+    if (at(place.host) !== undefined || wildcard === undefined || standard === undefined) continue;
+    const hostOwner = owners.ownerOf(place) ?? '';
+    const { namespace } = wildcard.certificate.owner;
+    const since = Math.max(owners.ticketOf(hostOwner, place), standard.claim.ticket);
+    const isForeign = ![hostOwner, standard.certificate.owner.namespace].includes(namespace);
+    if (isForeign && !wildcard.claim.isInherited && wildcard.claim.ticket > since) {
+      chosen.set(placeKey(place), { ...standard, place });
+    }
+  }
+  const hosts = new Map(candidates.map((certificate) => [certificate, [] as string[]]));
+  for (const { certificate, place } of chosen.values()) hosts.get(certificate)!.push(place.host);
+  return [...hosts].flatMap(([one, own]) => (own.length === 0 ? [] : { ...one, hosts: own }));
+}

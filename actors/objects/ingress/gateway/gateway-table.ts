@@ -1,0 +1,177 @@
+// Expands the Gateways and routes that fit into the budget into ports, HTTP routes, streams and certificates. Pure.
+
+import type { ObjectView } from '../../objects.ts';
+import { certificateClaim } from '../certificate-choice.ts';
+import type { Certificate } from '../certificates.ts';
+import type { Claims } from '../claims.ts';
+import type { HostOwners, HostRefusal } from '../host-owners.ts';
+import { ownerKey, placeKey } from '../http-routes.ts';
+import type { Door, HostPlace, HttpRoute, RouteProblem, StreamRoute } from '../http-routes.ts';
+import { pathClaim } from '../route-order.ts';
+import { backendOf } from './backend-references.ts';
+import type { RouteKind } from './gateway-kinds.ts';
+import { isServed } from './gateway-listeners.ts';
+import type { JudgedListener } from './gateway-listeners.ts';
+import { deepWildcard, isNarrower, placesOf } from './gateway-routes.ts';
+import type { ReadGateway, ReadRoute } from './gateway-routes.ts';
+import { readRules } from './route-rules.ts';
+
+type View = Pick<ObjectView, 'get' | 'list'>;
+
+interface RoutePlace extends HostPlace {
+  readonly gateway: ReadGateway;
+  readonly listener: JudgedListener;
+}
+
+export interface ClaimedGateways {
+  readonly gateways: readonly ReadGateway[];
+  readonly routes: readonly (ReadRoute & { readonly places: readonly RoutePlace[] })[];
+}
+
+export interface GatewayTable {
+  readonly routes: readonly HttpRoute[];
+  readonly streams: readonly StreamRoute[];
+  /** Hosts that have listeners of their own, with routes or without. */
+  readonly places: readonly HostPlace[];
+  readonly certificates: readonly Certificate[];
+  readonly doors: readonly Door[];
+}
+
+const listenerPlace = ({ door, listener }: JudgedListener): HostPlace => ({
+  port: door.port,
+  host: listener.hostname ?? '',
+});
+
+/** A Gateway claims the hosts of its listeners and routes for its own namespace, also while a Secret is missing. */
+export function claimGatewayHosts(
+  given: readonly ReadGateway[],
+  routes: readonly ReadRoute[],
+  owners: HostOwners,
+): ClaimedGateways {
+  // A Gateway with parameters is not accepted, and they may restrict it.
+  const gateways = given.filter(({ gateway }) => !gateway.spec.infrastructure?.parametersRef);
+  const accepted = new Set(gateways);
+  const isOpen = ({ refusal, conflict }: JudgedListener): boolean => !refusal && !conflict;
+  for (const { owner, listeners } of gateways) {
+    for (const one of listeners.filter(isOpen)) owners.claim(owner.namespace, listenerPlace(one));
+  }
+  const placed = routes.map((route) => {
+    const places = route
+      .attachments()
+      .filter(({ gateway, listener }) => accepted.has(gateway) && isOpen(listener))
+      .flatMap((one) =>
+        placesOf(one).map((place) => ({ ...place, gateway: one.gateway, listener: one.listener })),
+      );
+    for (const place of places) owners.claim(place.gateway.owner.namespace, place);
+    return { ...route, places };
+  });
+  return { gateways, routes: placed };
+}
+
+const isLive = ({ gateway, listener }: Pick<RoutePlace, 'gateway' | 'listener'>): boolean =>
+  gateway.isHere && isServed(listener);
+
+export function gatewayTable(
+  claimed: ClaimedGateways,
+  view: View,
+  claims: Claims,
+  owners: HostOwners,
+  problems: RouteProblem[],
+): GatewayTable {
+  const placed = claimed.routes.map((route) => ({
+    ...route,
+    places: allowedPlaces(route, owners, problems),
+  }));
+  // The owner of a host lends it to a listener by attaching a route for it.
+  const routed = new Set(
+    placed.flatMap(({ places }) =>
+      places.map(({ gateway, ...place }) => `${ownerKey(gateway.owner)} ${placeKey(place)}`),
+    ),
+  );
+  const live = claimed.gateways.flatMap((gateway) =>
+    gateway.listeners.flatMap((listener) => {
+      const [{ owner }, place] = [gateway, listenerPlace(listener)];
+      certificateClaim(claims, owner, place);
+      if (!isLive({ gateway, listener })) return [];
+      const own = { ...place, host: deepWildcard(place.host) };
+      const refusal = routed.has(`${ownerKey(owner)} ${placeKey(own)}`)
+        ? undefined
+        : owners.refuseGateway(owner.namespace, owner.namespace, place);
+      if (refusal !== undefined) problems.push({ owner, ...refusal });
+      return { gateway, listener, own, hasHost: refusal === undefined };
+    }),
+  );
+  const hosted = live.filter(({ hasHost }) => hasHost);
+  const routes: HttpRoute[] = [];
+  for (const { kind, route, places } of placed) {
+    if (isStream(kind) || places.length === 0) continue;
+    const rules = readRules(route, kind, view);
+    for (const place of places) {
+      const { port, host, gateway } = place;
+      for (const rule of rules) {
+        const one = { ...rule, port, host, gatewayNamespace: gateway.owner.namespace };
+        if (isLive(place)) routes.push(one);
+        else pathClaim(claims, one);
+      }
+    }
+  }
+  return {
+    routes,
+    streams: streamsOf(placed, view, claims),
+    doors: live.map(({ listener }) => listener.door),
+    certificates: hosted.flatMap(({ listener }) => listener.certificates.slice(0, 1)),
+    places: hosted
+      .filter(({ gateway, listener }) => gateway.listeners.some((one) => isNarrower(listener, one)))
+      .map(({ own }) => own),
+  };
+}
+
+function allowedPlaces(
+  { owner, places }: ClaimedGateways['routes'][number],
+  owners: HostOwners,
+  problems: RouteProblem[],
+): readonly RoutePlace[] {
+  const refusals = new Map<ReadGateway, HostRefusal>();
+  const allowed = places.filter((place) => {
+    const refusal = owners.refuseGateway(place.gateway.owner.namespace, owner.namespace, place);
+    if (refusal !== undefined) refusals.set(place.gateway, refusal);
+    return refusal === undefined;
+  });
+  for (const [gateway, refusal] of refusals) {
+    const parent = `${gateway.owner.namespace}/${gateway.owner.name}`;
+    const isPartial = allowed.some((place) => place.gateway === gateway);
+    problems.push({ owner, ...refusal, parent, isPartial });
+  }
+  return allowed;
+}
+
+const isStream = (kind: RouteKind): boolean => kind === 'TLSRoute' || kind === 'TCPRoute';
+
+/** A stream takes its whole host, so it is served only if no route of any kind came before it. */
+function streamsOf(
+  routes: ClaimedGateways['routes'],
+  view: View,
+  claims: Claims,
+): readonly StreamRoute[] {
+  const firsts = new Map<string, { route: ReadRoute; place: RoutePlace; ticket: number }>();
+  for (const route of routes) {
+    for (const place of route.places) {
+      const key = placeKey(place);
+      const ticket = claims
+        .declare(route.owner.namespace, `${ownerKey(route.owner)} ${key}`)
+        .take();
+      const isFirst = ticket < (firsts.get(key)?.ticket ?? Infinity);
+      if (isFirst && isLive(place)) firsts.set(key, { route, place, ticket });
+    }
+  }
+  return [...firsts.values()].flatMap(({ route: { owner, kind, route }, place }) => {
+    if (!isStream(kind)) return [];
+    const backends = (route.spec.rules ?? [])
+      .flatMap(({ backendRefs = [] }) => backendRefs)
+      .map((ref) => backendOf(ref, kind, owner.namespace, view))
+      .flatMap((found) => ('backend' in found ? [found.backend] : []));
+    const isPassed = place.listener.listener.tls?.mode === 'Passthrough';
+    const type = kind === 'TCPRoute' ? 'plain' : isPassed ? 'passed' : 'opened';
+    return { owner, port: place.port, host: place.host, type, backends };
+  });
+}

@@ -1,0 +1,84 @@
+// Which namespace owns a host: the one that it is reserved for, otherwise the one that claimed it first. Pure.
+
+import type { Claim, Claims } from './claims.ts';
+import { USUAL_DOORS, wildcardOf } from './http-routes.ts';
+import type { HostPlace } from './http-routes.ts';
+import { reservedFor } from './reservations.ts';
+import type { Reservations } from './reservations.ts';
+
+/** Why a namespace may not use a host. */
+export interface HostRefusal {
+  readonly reason: 'HostReserved' | 'HostnameTaken';
+  readonly message: string;
+}
+
+export interface HostOwners {
+  /** All claims are made before the first question is asked. */
+  readonly claim: (namespace: string, place: HostPlace) => void;
+  /** Infinity if the namespace has not claimed the host. */
+  readonly ticketOf: (namespace: string, place: HostPlace) => number;
+  readonly ownerOf: (place: HostPlace) => string | undefined;
+  /** The owner of the host, or of a wildcard for it, if that is another namespace that came first. */
+  readonly rivalOf: (namespace: string, place: HostPlace) => string | undefined;
+  /** A Gateway gets no host of another namespace, except for a route of that namespace. */
+  readonly refuseGateway: (
+    gatewayNamespace: string,
+    routeNamespace: string,
+    place: HostPlace,
+  ) => HostRefusal | undefined;
+}
+
+/** Ports 80 and 443 are claimed together, as are the wildcards of Ingresses and Gateways. */
+export const hostKey = ({ port, host }: HostPlace): string =>
+  `${USUAL_DOORS.some((door) => door.port === port) ? 'web' : port} ${host.replace('**', '*')}`;
+
+/** Refuses a host that is reserved for none of these namespaces. */
+export function refuseReserved(
+  reservations: Reservations,
+  namespaces: readonly string[],
+  host: string,
+): HostRefusal | undefined {
+  const owner = reservedFor(reservations, host);
+  if (owner === undefined || namespaces.includes(owner)) return undefined;
+  const message = `${host.replace('**', '*')} is not served: it is reserved for namespace ${owner}`;
+  return { reason: 'HostReserved', message };
+}
+
+export function createHostOwners(claims: Claims, reservations: Reservations): HostOwners {
+  const sites = new Map<string, { first: string; readonly claims: Map<string, Claim> }>();
+  const claimOf = (namespace: string, place: HostPlace): Claim | undefined =>
+    sites.get(hostKey(place))?.claims.get(namespace);
+  const ticketOf: HostOwners['ticketOf'] = (namespace, place) =>
+    claimOf(namespace, place)?.ticket ?? Infinity;
+  const rivalOf: HostOwners['rivalOf'] = (namespace, place) => {
+    if (place.host === '' || reservedFor(reservations, place.host) !== undefined) return undefined;
+    const first = sites.get(hostKey(place))?.first ?? namespace;
+    if (first !== namespace) return first;
+    const wildcard = { port: place.port, host: wildcardOf(place.host) };
+    const wider = sites.get(hostKey(wildcard))?.first ?? namespace;
+    const isEarlier = ticketOf(wider, wildcard) < ticketOf(namespace, place);
+    return wider !== namespace && isEarlier ? wider : undefined;
+  };
+  return {
+    claim: (namespace, place) => {
+      const name = hostKey(place);
+      const site = sites.get(name) ?? { first: namespace, claims: new Map<string, Claim>() };
+      sites.set(name, site);
+      if (site.claims.has(namespace)) return;
+      const claim = claims.declare(namespace, name);
+      site.claims.set(namespace, claim);
+      if (claim.take() < site.claims.get(site.first)!.ticket) site.first = namespace;
+    },
+    ticketOf,
+    ownerOf: (place) => reservedFor(reservations, place.host) ?? sites.get(hostKey(place))?.first,
+    rivalOf,
+    refuseGateway: (gatewayNamespace, routeNamespace, place) => {
+      const reserved = refuseReserved(reservations, [gatewayNamespace, routeNamespace], place.host);
+      if (reserved !== undefined || claimOf(gatewayNamespace, place)?.isInherited) return reserved;
+      const rival = rivalOf(gatewayNamespace, place);
+      if (rival === undefined || rival === routeNamespace) return undefined;
+      const message = `${place.host.replace('**', '*')} is not served: namespace ${rival} claimed it first`;
+      return { reason: 'HostnameTaken', message };
+    },
+  };
+}

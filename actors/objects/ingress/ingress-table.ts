@@ -1,0 +1,97 @@
+// Combines the Ingresses that fit into the budget: their claims, the settings of their hosts, and the default backend. Pure.
+
+import { certificateClaim } from './certificate-choice.ts';
+import type { Certificate } from './certificates.ts';
+import { compareTickets } from './claims.ts';
+import type { Claims } from './claims.ts';
+import type { HostOwners } from './host-owners.ts';
+import { applyHostSettings } from './host-settings.ts';
+import { ownerKey, ownerName, TLS_PORT, USUAL_DOORS } from './http-routes.ts';
+import type { HttpRoute, RouteProblem } from './http-routes.ts';
+import type { ReadIngress } from './ingress-routes.ts';
+
+export interface IngressTable {
+  readonly routes: readonly HttpRoute[];
+  readonly fallback: HttpRoute | undefined;
+  readonly certificates: readonly Certificate[];
+  readonly tlsHosts: readonly string[];
+  /** By `ownerKey`: the hosts for which an Ingress may have a certificate. */
+  readonly certifiableHosts: ReadonlyMap<string, ReadonlySet<string>>;
+}
+
+const hostsOf = ({ hosts, tlsHosts }: ReadIngress): readonly string[] => [
+  ...new Set([...hosts, ...tlsHosts]),
+];
+
+export function claimIngressHosts(ingress: ReadIngress, owners: HostOwners): void {
+  for (const host of hostsOf(ingress)) owners.claim(ingress.owner.namespace, { port: 80, host });
+}
+
+/** `ingresses` has the oldest first. */
+export function ingressTable(
+  ingresses: readonly ReadIngress[],
+  claims: Claims,
+  owners: HostOwners,
+  problems: RouteProblem[],
+): IngressTable {
+  for (const ingress of ingresses) {
+    const { owner } = ingress;
+    for (const problem of ingress.problems) problems.push(problem);
+    for (const host of hostsOf(ingress)) {
+      const rival = owners.rivalOf(owner.namespace, { port: 80, host });
+      if (rival === undefined) continue;
+      const message = `namespace ${rival} claimed ${host} first, and keeps its paths and its certificate there`;
+      problems.push({ owner, reason: 'HostShared', message });
+    }
+  }
+  const { complete, tlsHosts } = applyHostSettings(ingresses, claims, owners, problems);
+  const certifiableHosts = new Map(
+    ingresses.map(({ owner, tlsHosts: named }) => {
+      const mayCertify = (host: string): boolean => {
+        const place = { port: TLS_PORT, host };
+        const claim = certificateClaim(claims, owner, place);
+        return claim.isInherited || owners.ownerOf(place) === owner.namespace;
+      };
+      return [ownerKey(owner), new Set(['', ...named.filter(mayCertify)])];
+    }),
+  );
+  const fallback = chooseFallback(ingresses, claims, problems);
+  return {
+    routes: ingresses.flatMap(({ routes }) =>
+      routes.map(complete).flatMap((route) => USUAL_DOORS.map(({ port }) => ({ ...route, port }))),
+    ),
+    fallback: fallback && complete(fallback),
+    certificates: ingresses.flatMap(({ owner, certificates, hosts }) => {
+      const allowed = certifiableHosts.get(ownerKey(owner))!;
+      // The default certificate keeps its ticket while its Secret is missing.
+      if (hosts.length === 0 || hosts.includes('')) {
+        certificateClaim(claims, owner, { port: TLS_PORT, host: '' });
+      }
+      return certificates.map((one) => ({
+        ...one,
+        hosts: one.hosts.filter((host) => allowed.has(host)),
+      }));
+    }),
+    tlsHosts,
+    certifiableHosts,
+  };
+}
+
+function chooseFallback(
+  ingresses: readonly ReadIngress[],
+  claims: Claims,
+  problems: RouteProblem[],
+): HttpRoute | undefined {
+  const [first, ...others] = ingresses
+    .flatMap(({ owner, fallback: route }) =>
+      route ? { route, claim: claims.declare(owner.namespace, `${ownerKey(owner)} fallback`) } : [],
+    )
+    .sort((a, b) => compareTickets(a.claim.ticket, b.claim.ticket));
+  if (first === undefined) return undefined;
+  first.claim.take();
+  const message = `the default backend of all hosts belongs to ${ownerName(first.route.owner)}, which claimed it first`;
+  for (const { route } of others) {
+    problems.push({ owner: route.owner, reason: 'DefaultTaken', message });
+  }
+  return first.route;
+}

@@ -1,0 +1,134 @@
+// Sorts routes into their hosts, and decides between routes that claim the same path. Pure.
+
+import { compareTickets } from './claims.ts';
+import type { Claim, Claims } from './claims.ts';
+import { hostKey } from './host-owners.ts';
+import type { HostOwners } from './host-owners.ts';
+import { ownerKey, ownerName, withoutEndSlashes } from './http-routes.ts';
+import type {
+  HostPlace,
+  HostRoutes,
+  HttpRoute,
+  PathMatch,
+  RequestCondition,
+  RouteProblem,
+} from './http-routes.ts';
+
+interface Contender {
+  readonly route: HttpRoute;
+  readonly index: number;
+  readonly claim: Claim;
+  /** The namespace that answers for the host: that of the Ingress, or of the route's Gateway. */
+  readonly party: string;
+  readonly hostTicket: number;
+  /** It was added to a host of another namespace. */
+  readonly isGuest: boolean;
+  readonly length: number;
+}
+
+/** Ingresses have one route at each usual port, and both have the same claim. */
+export const pathClaim = (claims: Claims, route: HttpRoute): Claim =>
+  claims.declare(
+    route.owner.namespace,
+    `${ownerKey(route.owner)} ${hostKey(route)} ${route.path.type} ${route.path.path}`,
+  );
+
+/** `candidates` has the oldest object first. The hosts of `places` are in the result even without routes. */
+export function arrangeRoutes(
+  candidates: readonly HttpRoute[],
+  places: readonly HostPlace[],
+  claims: Claims,
+  owners: HostOwners,
+  problems: RouteProblem[],
+): readonly HostRoutes[] {
+  const hosts = new Map<string, HostPlace & { readonly contenders: Contender[] }>();
+  const contendersAt = ({ port, host }: HostPlace): Contender[] => {
+    const key = `${port} ${host}`;
+    if (!hosts.has(key)) hosts.set(key, { port, host, contenders: [] });
+    return hosts.get(key)!.contenders;
+  };
+  places.forEach(contendersAt);
+  for (const [index, route] of candidates.entries()) {
+    const { owner, path, gatewayNamespace: party = owner.namespace } = route;
+    const claim = pathClaim(claims, route);
+    const hostOwner = owners.ownerOf(route);
+    const isGuest = !claim.isInherited && hostOwner !== party && hostOwner !== owner.namespace;
+    const hostTicket = claims.isInheriting ? 0 : owners.ticketOf(party, route);
+    const length = isGuest ? literalLength(path) : path.path.length;
+    contendersAt(route).push({ route, index, claim, party, hostTicket, isGuest, length });
+  }
+  return [...hosts.values()]
+    .map(({ port, host, contenders }) => ({
+      port,
+      host,
+      routes: winnersOf(contenders, problems)
+        .sort(byPrecision)
+        .map(({ route }) => route),
+    }))
+    .sort((a, b) => a.port - b.port || (a.host < b.host ? -1 : 1));
+}
+
+/** Only winners get tickets. A path that becomes free goes to the namespace that has been at the host longest. */
+function winnersOf(contenders: readonly Contender[], problems: RouteProblem[]): Contender[] {
+  const holders = new Map<string, Contender>();
+  const served = new Set<string>();
+  const isWinner = (contender: Contender): boolean => {
+    const { route, claim, party } = contender;
+    const { owner, path, conditions = [] } = route;
+    const keyOf = (type: PathMatch['type'], some: readonly RequestCondition[] = []): string =>
+      `${type} ${path.path} ${some.length === 0 ? '' : JSON.stringify(some)}`;
+    const match = keyOf(
+      path.type,
+      conditions.filter(({ type }) => type !== 'share'),
+    );
+    // The same path must not be taken by a more precise type of match, or with a condition.
+    const types = claim.isInherited ? [] : (['prefix', 'regex', path.type] as const);
+    const holder =
+      holders.get(match) ??
+      types.map((type) => holders.get(keyOf(type))).find((one) => one && one.party !== party);
+    const whole = keyOf(path.type, conditions);
+    if (holder !== undefined && (holder.route.owner !== owner || served.has(whole))) {
+      if (owner.kind === 'Ingress' || holder.route.owner.namespace !== owner.namespace) {
+        const message = `${route.host || 'any host'} with the path ${path.path} belongs to ${ownerName(holder.route.owner)}, which claimed it first`;
+        problems.push({ owner, reason: 'PathTaken', message });
+      }
+      return false;
+    }
+    served.add(whole);
+    holders.set(match, contender);
+    claim.take();
+    return true;
+  };
+  return contenders
+    .toSorted(
+      (a, b) =>
+        compareTickets(a.claim.ticket, b.claim.ticket) ||
+        compareTickets(a.hostTicket, b.hostTicket) ||
+        a.index - b.index,
+    )
+    .filter(isWinner);
+}
+
+/** A guest's regular expression counts only with the text that every match begins with, so `/.*` does not go before `/`. */
+function literalLength({ type, path }: PathMatch): number {
+  if (type !== 'regex') return path.length;
+  const literal = /^[\w/~%-]*/.exec(path)![0];
+  const isOptional = /[?*{]/.test(path[literal.length] ?? '');
+  // An alternative may begin with anything, unless it is in a plain group right after the literal, as in `/a(/|$)`.
+  const rest = path.slice(literal.length).replace(/^\([\w/|$.*+~%-]*\)/, '');
+  if (rest.includes('|')) return 1;
+  return withoutEndSlashes(isOptional ? literal.slice(0, -1) : literal).length || 1;
+}
+
+const countOf = ({ route }: Contender, type: RequestCondition['type']): number =>
+  route.conditions?.filter((condition) => condition.type === type).length ?? 0;
+
+/** Exact paths first, then longer ones, then those of the host's owner, then those with more conditions. */
+const byPrecision = (a: Contender, b: Contender): number =>
+  Number(b.route.path.type === 'exact') - Number(a.route.path.type === 'exact') ||
+  b.length - a.length ||
+  Number(a.isGuest) - Number(b.isGuest) ||
+  countOf(b, 'method') - countOf(a, 'method') ||
+  countOf(b, 'header') - countOf(a, 'header') ||
+  countOf(b, 'query') - countOf(a, 'query') ||
+  a.index - b.index;

@@ -1,0 +1,111 @@
+// Caches the table of routes for the zone's duties, and tells them whose problems have changed.
+
+import type { Secret } from 'kubernetes-types/core/v1.d.ts';
+import type { Store } from '../../../consensus/index.ts';
+import type { KubernetesObject, Stored } from '../../kinds/kinds.ts';
+import { sameValue } from '../../kinds/rules/field-rules.ts';
+import { watchAlways } from '../lasting-watch.ts';
+import type { ObjectChange, ObjectView } from '../objects.ts';
+import { CLAIMS_END, CLAIMS_KEY, readClaimRecords } from './claims.ts';
+import { GATEWAY_KINDS } from './gateway/gateway-kinds.ts';
+import { ownerKey } from './http-routes.ts';
+import type { RouteOwner, RouteProblem } from './http-routes.ts';
+import { answersAt } from './ingress-standing.ts';
+import { readRejections, rejectionText } from './rejections.ts';
+import { httpRoutes } from './route-table.ts';
+import type { RouteTable } from './route-table.ts';
+
+export type ClaimStore = Pick<Store, 'view' | 'watch'>;
+
+/** Calls when an object or a record has changed that the table of routes is made from. Returns a function that stops it. */
+export function watchRouteInputs(
+  store: ClaimStore,
+  view: Pick<ObjectView, 'watch'>,
+  changed: () => void,
+): () => void {
+  const kinds = ['Ingress', 'IngressClass', 'Service', 'Secret', 'Namespace'] as const;
+  const stops = [
+    view.watch([...kinds, ...Object.values(GATEWAY_KINDS)], (change) => {
+      if (changesRoutes(change)) changed();
+    }),
+    watchAlways(store, CLAIMS_KEY, CLAIMS_END, { events: changed, skipped: changed }),
+  ];
+  return () => stops.forEach((stop) => stop());
+}
+
+/** False for a write of the status alone, and for Secrets without certificates. */
+export function changesRoutes({ kind, object, previous }: ObjectChange): boolean {
+  if (kind !== 'Secret') return !sameValue(inputsOf(object), inputsOf(previous));
+  return [object, previous].some((one) => 'tls.crt' in ((one as Secret | undefined)?.data ?? {}));
+}
+
+function inputsOf(object: KubernetesObject | undefined): unknown {
+  const { uid, labels, annotations, ownerReferences } = object?.metadata ?? {};
+  const { spec } = (object ?? {}) as { readonly spec?: unknown };
+  return object && [uid, labels, annotations, ownerReferences, spec].map((one) => one ?? null);
+}
+
+export interface ZoneRoutes extends RouteTable {
+  /** Includes what the proxies of machines reject. */
+  readonly problemsOf: (owner: RouteOwner) => readonly RouteProblem[];
+}
+
+export interface RouteWatcher {
+  /** The table is made again by the next call of `table`. */
+  readonly outdated: () => void;
+  /** Called by `table`, with the objects whose problems differ from those in the table before. */
+  readonly problemsChanged: (owners: readonly RouteOwner[]) => void;
+}
+
+export interface RouteWatch {
+  /** Cached while somebody watches. */
+  readonly table: () => ZoneRoutes;
+  /** Returns a function that stops it. */
+  readonly watch: (watcher: RouteWatcher) => () => void;
+}
+
+export function createRouteWatch(store: ClaimStore, view: ObjectView): RouteWatch {
+  const watchers = new Set<RouteWatcher>();
+  let stops: readonly (() => void)[] = [];
+  let cached: ZoneRoutes | undefined;
+  let known = new Map<string, RouteProblem[]>();
+  const invalidate = (): void => {
+    cached = undefined;
+    for (const { outdated } of watchers) outdated();
+  };
+  const read = (): ZoneRoutes => {
+    const table = httpRoutes(view, undefined, readClaimRecords(store.view));
+    const problems = new Map<string, RouteProblem[]>();
+    for (const problem of [...readRejections(view), ...table.problems]) {
+      const key = ownerKey(problem.owner);
+      problems.set(key, [...(problems.get(key) ?? []), problem]);
+    }
+    const changed = [...new Map([...known, ...problems])]
+      .filter(([key]) => !sameValue(known.get(key), problems.get(key)))
+      .map(([, [first]]) => first!.owner);
+    known = problems;
+    if (changed.length > 0) for (const { problemsChanged } of watchers) problemsChanged(changed);
+    return { ...table, problemsOf: (owner) => problems.get(ownerKey(owner)) ?? [] };
+  };
+  const nodeChanged = ({ object, previous }: ObjectChange): void => {
+    const [next, old] = ([object, previous] as (Stored<'Node'> | undefined)[]).map((node) =>
+      answersAt(node).length === 0 ? '' : rejectionText(node),
+    );
+    if (next !== old) invalidate();
+  };
+  return {
+    table: () => (watchers.size === 0 ? read() : (cached ??= read())),
+    watch: (watcher) => {
+      if (watchers.size === 0) {
+        stops = [watchRouteInputs(store, view, invalidate), view.watch(['Node'], nodeChanged)];
+      }
+      watchers.add(watcher);
+      return () => {
+        watchers.delete(watcher);
+        if (watchers.size > 0) return;
+        stops.forEach((stop) => stop());
+        cached = undefined;
+      };
+    },
+  };
+}

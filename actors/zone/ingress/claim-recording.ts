@@ -1,0 +1,57 @@
+// Plans the writes that record who claimed hosts, paths and certificates first. Pure.
+
+import { speaks } from '../../../consensus/index.ts';
+import type { StoreView } from '../../../consensus/index.ts';
+import {
+  CLAIMS_END,
+  CLAIMS_KEY,
+  claimsKeyOf,
+  formatNumbers,
+} from '../../objects/ingress/claims.ts';
+import type { RouteTable } from '../../objects/ingress/route-table.ts';
+import type { RecordRule } from '../../objects/proposed-writes.ts';
+import { NO_PLAN } from '../duties/controller.ts';
+import type { Plan } from '../duties/controller.ts';
+
+/** This duty runs in every zone from its founding on, so it sees the first claim. */
+export const GATEWAY_DUTY = 'gateway';
+
+export const hostClaimsRule: RecordRule = {
+  prefix: CLAIMS_KEY,
+  refuse: (_record, { behalf }) =>
+    behalf?.type === 'duty' && behalf.duty === GATEWAY_DUTY
+      ? undefined
+      : `only the duty ${GATEWAY_DUTY} records the order of host claims`,
+};
+
+/** The most records in one transaction. Each write wakes the duty again for the rest. */
+const RECORDS_LIMIT = 100;
+const BYTES_LIMIT = 1 << 20;
+
+export function planClaims({ tickets, usage }: RouteTable, records: StoreView): Plan {
+  if (!speaks(records, 'host-claims')) return NO_PLAN;
+  const wanted = new Map<string, string | undefined>();
+  for (const { key } of records.range(claimsKeyOf(''), CLAIMS_END).kvs) wanted.set(key, undefined);
+  for (const [namespace, own] of tickets) {
+    wanted.set(claimsKeyOf(namespace), formatNumbers(own));
+  }
+  const changed = [...wanted].filter(([key, value]) => records.get(key)?.value !== value);
+  // It comes last: from then on, a claim without a ticket is not inherited.
+  if (records.get(CLAIMS_KEY) === undefined) {
+    const used = new Map(usage.map(({ namespace, entries }) => [namespace, entries]));
+    changed.push([CLAIMS_KEY, formatNumbers(used)]);
+  }
+  let bytes = 0;
+  const batch = changed
+    .slice(0, RECORDS_LIMIT)
+    .filter(([, value = ''], i) => (bytes += value.length) <= BYTES_LIMIT || i === 0);
+  const compare = batch.map(
+    ([key]) => ({ target: 'mod', key, is: '=', to: records.get(key)?.modRevision ?? 0 }) as const,
+  );
+  const success = batch.map(([key, value]) =>
+    value === undefined
+      ? ({ type: 'delete', key } as const)
+      : ({ type: 'put', key, value } as const),
+  );
+  return batch.length === 0 ? NO_PLAN : { writes: [], also: { compare, success } };
+}
