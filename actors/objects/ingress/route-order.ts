@@ -72,6 +72,7 @@ export function arrangeRoutes(
 function winnersOf(contenders: readonly Contender[], problems: RouteProblem[]): Contender[] {
   const holders = new Map<string, Contender>();
   const served = new Set<string>();
+  const isShared = contenders.some(({ party }) => party !== contenders[0]!.party);
   const isWinner = (contender: Contender): boolean => {
     const { route, claim, party } = contender;
     const { owner, path, conditions = [] } = route;
@@ -82,11 +83,11 @@ function winnersOf(contenders: readonly Contender[], problems: RouteProblem[]): 
       conditions.filter(({ type }) => type !== 'share'),
     );
     // The same path must not be taken by a more precise type of match, or with a condition.
-    const types = claim.isInherited ? [] : (['prefix', 'regex', path.type] as const);
+    const types = isShared && !claim.isInherited ? (['prefix', 'regex', path.type] as const) : [];
     const holder =
       holders.get(match) ??
       types.map((type) => holders.get(keyOf(type))).find((one) => one && one.party !== party);
-    const whole = keyOf(path.type, conditions);
+    const whole = conditions.length === 0 ? match : keyOf(path.type, conditions);
     if (holder !== undefined && (holder.route.owner !== owner || served.has(whole))) {
       if (owner.kind === 'Ingress' || holder.route.owner.namespace !== owner.namespace) {
         const message = `${route.host || 'any host'} with the path ${path.path} belongs to ${ownerName(holder.route.owner)}, which claimed it first`;

@@ -1,12 +1,12 @@
 // Caches the table of routes for the zone's duties, and tells them whose problems have changed.
 
 import type { Secret } from 'kubernetes-types/core/v1.d.ts';
-import type { Store } from '../../../consensus/index.ts';
+import type { Store, WatchEvent } from '../../../consensus/index.ts';
 import type { KubernetesObject, Stored } from '../../kinds/kinds.ts';
 import { sameValue } from '../../kinds/rules/field-rules.ts';
 import { watchAlways } from '../lasting-watch.ts';
 import type { ObjectChange, ObjectView } from '../objects.ts';
-import { CLAIMS_END, CLAIMS_KEY, readClaimRecords } from './claims.ts';
+import { CLAIMS_END, CLAIMS_KEY, claimsKeyOf, formatNumbers, readClaimRecords } from './claims.ts';
 import { GATEWAY_KINDS } from './gateway/gateway-kinds.ts';
 import { ownerKey } from './http-routes.ts';
 import type { RouteOwner, RouteProblem } from './http-routes.ts';
@@ -21,7 +21,7 @@ export type ClaimStore = Pick<Store, 'view' | 'watch'>;
 export function watchRouteInputs(
   store: ClaimStore,
   view: Pick<ObjectView, 'watch'>,
-  changed: () => void,
+  changed: (records?: readonly WatchEvent[]) => void,
 ): () => void {
   const kinds = ['Ingress', 'IngressClass', 'Service', 'Secret', 'Namespace'] as const;
   const stops = [
@@ -51,7 +51,7 @@ export interface ZoneRoutes extends RouteTable {
 }
 
 export interface RouteWatcher {
-  /** The table is made again by the next call of `table`. */
+  /** The table or its records have changed. */
   readonly outdated: () => void;
   /** Called by `table`, with the objects whose problems differ from those in the table before. */
   readonly problemsChanged: (owners: readonly RouteOwner[]) => void;
@@ -69,8 +69,13 @@ export function createRouteWatch(store: ClaimStore, view: ObjectView): RouteWatc
   let stops: readonly (() => void)[] = [];
   let cached: ZoneRoutes | undefined;
   let known = new Map<string, RouteProblem[]>();
-  const invalidate = (): void => {
-    cached = undefined;
+  /** Recording the table's own tickets does not change it. */
+  const isOwn = ({ kv }: WatchEvent): boolean => {
+    const tickets = cached?.tickets.get(kv.key.slice(claimsKeyOf('').length));
+    return tickets !== undefined && formatNumbers(tickets) === kv.value;
+  };
+  const invalidate = (records?: readonly WatchEvent[]): void => {
+    if (records?.every(isOwn) !== true) cached = undefined;
     for (const { outdated } of watchers) outdated();
   };
   const read = (): ZoneRoutes => {

@@ -183,6 +183,8 @@ function sectionChoice({ maps, choices, fallback }: LoadedSite): readonly string
   const hosts = `map_str(${mapFile('hosts')})`;
   const isDeep = Object.keys(maps.hosts).some((host) => host.includes(':**.'));
   const depths = isDeep ? Array.from({ length: DEPTH_LIMIT }, (_, i) => i + 1) : [];
+  const lines = choices.flat();
+  const isChoice = (line: string): boolean => line.startsWith('use_backend');
   const lookUp = [
     ...(hasExact(maps)
       ? [`http-request set-var(txn.section) var(txn.parts),map_str(${mapFile('exact')}) if !is-led`]
@@ -207,12 +209,17 @@ function sectionChoice({ maps, choices, fallback }: LoadedSite): readonly string
     'http-request set-var-fmt(txn.site) "%[so_name]:-" if !is-led !is-known',
     'http-request set-var-fmt(txn.parts) "%[var(txn.site)]%[var(txn.path)]/" if !is-led',
     ...lookUp,
+    // Requests that the maps have led skip the lines of all other hosts.
     ...(choices.length === 0
       ? []
-      : ['http-request set-var-fmt(txn.place) "%[var(txn.path)]/" if !is-led']),
-    // Routes may have a condition in common.
-    ...new Set(choices.flat()),
+      : [
+          'http-request allow if is-led',
+          'http-request set-var-fmt(txn.place) "%[var(txn.path)]/"',
+        ]),
+    // Routes may have conditions in common.
+    ...new Set(lines.filter((line) => !isChoice(line))),
     'use_backend %[var(txn.section)] if is-led',
+    ...lines.filter(isChoice),
     ...(fallback === undefined ? [] : [`use_backend ${fallback} if { so_name 80 443 }`]),
     'default_backend nothing',
   ];

@@ -40,22 +40,31 @@ const literal = (text: string): string => quoted(text.replaceAll('%', '%%'));
 
 const escaped = (text: string): string => text.replace(/[.*+?^${}()|[\]\\]/g, String.raw`\$&`);
 
+/** A line has room for 64 words, and a condition has up to seven. */
+const CONDITIONS_PER_LINE = 6;
+
 /**
- * The lines by which requests of a site are led to a section; `txn.place` is `txn.path` with a slash at the end. Each
- * condition has a line of its own, because a line has room for 64 words.
+ * The lines by which requests of a site are led to a section; `txn.place` is `txn.path` with a slash at the end. The
+ * conditions have no names, because HAProxy needs quadratic time to load named ACLs.
  */
 export function choiceLines(
   { path, conditions = [] }: HttpRoute,
   site: string,
   section: string,
 ): readonly string[] {
-  const named = conditions.map(otherCondition).map((text) => [`is-${digest(text)}`, text] as const);
+  const tests = conditions.map((condition) => `{ ${otherCondition(condition)} }`);
   const isHost = `{ var(txn.site) -m str ${quoted(site)} }`;
-  const names = named.map(([name]) => ` ${name}`).join('');
-  return [
-    ...named.map(([name, text]) => `acl ${name} ${text}`),
-    `use_backend ${section} if ${isHost} ${pathCondition(path)}${names}`,
-  ];
+  const lines: string[] = [];
+  const variables: string[] = [];
+  // Those that do not fit are tested before, and leave a variable. The last one stays, because it may be random.
+  while (variables.length + tests.length > CONDITIONS_PER_LINE && tests.length > 1) {
+    const some = tests.splice(0, Math.min(CONDITIONS_PER_LINE, tests.length - 1)).join(' ');
+    const name = `txn.is_${digest(some)}`;
+    lines.push(`http-request set-var(${name}) bool(1) if ${isHost} ${some}`);
+    variables.push(`{ var(${name}) -m found }`);
+  }
+  const all = [isHost, pathCondition(path), ...variables, ...tests];
+  return [...lines, `use_backend ${section} if ${all.join(' ')}`];
 }
 
 export const mapFile = (name: string): string => `${name}.map`;
@@ -86,6 +95,8 @@ function otherCondition({ type, name, value, isPattern }: RequestCondition): str
     query: quoted(`url_param(${argument(name)}),url_dec`),
   };
   if (isPattern) return `${what[type]} -m reg ${patternWord(value)}`;
+  // Even in quotes, this word would end the condition.
+  if (value === '}') return `${what[type]} -m reg ${quoted('^[}]$')}`;
   // Otherwise it would be read as an option.
   const start = value.startsWith('-') ? '-- ' : '';
   return `${what[type]} -m str ${start}${quoted(value)}`;

@@ -83,7 +83,7 @@ export function ruleEntries(
 export function unsupportedIn({ spec }: GatewayRoute, kind: RouteKind): Reason | undefined {
   for (const { matches = [], filters = [], backendRefs = [] } of spec.rules ?? []) {
     if (matches.some((match) => !readMatch(match, kind).isUsable)) {
-      const message = `a match has a line break or NUL, or a path with spaces or more than ${PATH_LIMIT} characters`;
+      const message = `a match has an empty value, a line break or NUL, or a path with spaces or more than ${PATH_LIMIT} characters`;
       return { reason: 'UnsupportedValue', message };
     }
     const all = [...filters, ...backendRefs.flatMap((ref) => ref.filters ?? [])];
@@ -101,7 +101,8 @@ function readMatch(
   const conditions = conditionsOf(match);
   const isPath =
     path.path.length <= PATH_LIMIT && (path.type === 'regex' || /^\/\S*$/.test(path.path));
-  return { path, conditions, isUsable: isPath && !hasLineBreak([path, conditions]) };
+  const isFilled = conditions.every(({ value }) => value !== '');
+  return { path, conditions, isUsable: isPath && isFilled && !hasLineBreak([path, conditions]) };
 }
 
 /** Requests for what is not there are answered with an error, and all others get their Service. */

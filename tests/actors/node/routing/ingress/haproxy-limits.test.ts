@@ -128,6 +128,8 @@ describe('HAProxy with objects at its limits', function () {
     });
     await serve(
       route('header', { matches: [{ headers: [{ name, value }] }] }),
+      route('brace', { matches: [{ headers: [{ name: 'a', value: '}' }] }] }),
+      route('blank', { matches: [{ headers: [{ name: 'a', value: '\n' }] }] }),
       route('query', { matches: [{ queryParams: [{ name: "a'$", value: '1' }] }] }),
       route('set', set(`${value}\n`)),
       route('split', set('a\n  http-request return status 418')),
@@ -141,7 +143,28 @@ describe('HAProxy with objects at its limits', function () {
       headers: Record<string, string>;
     };
     assert.equal(headers[name], value);
-    assert.equal(await statusOf('split.org/'), 500);
+    assert.deepEqual([await statusOf('split.org/'), await statusOf('blank.org/')], [500, 404]);
+    assert.equal(await statusOf('brace.org/', { a: '}' }), 200);
+  });
+
+  it('needs every condition of a match, however many it has', async () => {
+    const counts = [6, 7, 12, 13, 16];
+    const conditions = (count: number) => times(count, (i) => ({ name: `n${i}`, value: '-1' }));
+    const backendRefs = ['web', 'missing'].map((name) => ({ name, port: 80 }));
+    const fullest = { method: 'GET', headers: conditions(16), queryParams: conditions(16) };
+    await serve(
+      ...counts.map((count) => route(`c${count}`, { matches: [{ headers: conditions(count) }] })),
+      route('fullest', { matches: [fullest], backendRefs }),
+    );
+    for (const count of counts) {
+      const statusWithout = (missing: number) =>
+        statusOf(
+          `c${count}.org/`,
+          Object.fromEntries(times(count, (i) => [`n${i}`, i === missing ? '0' : '-1'])),
+        );
+      const statuses = await Promise.all(times(count + 1, statusWithout));
+      assert.deepEqual(statuses, [...times(count, () => 404), 200]);
+    }
   });
 
   it('gives up on a regular expression that takes too many steps', async () => {

@@ -34,12 +34,15 @@ function startScene() {
     end: (): void => undefined,
     next: ok(undefined) as Result<void>,
     told: [] as (boolean | undefined)[],
+    message: '',
+    rejects: false,
     changed: (): void => undefined,
   };
   const proxy: HttpProxy = {
-    serve: async () => {
+    serve: async ({ sections: [first] }) => {
       scene.starts++;
-      return scene.next;
+      if (!scene.rejects || first!.lines.length > 0) return scene.next;
+      return failed(new SkeinError('invalid', 'no', { refused: `gone\n${first!.name}` }));
     },
     onEnd: (ended) => {
       scene.end = ended;
@@ -71,7 +74,10 @@ function startScene() {
     },
     proxy,
     frontOf: () => undefined,
-    report: (standing) => scene.told.push(standing?.isReady),
+    report: (standing) => {
+      scene.told.push(standing?.isReady);
+      scene.message = standing?.message ?? '';
+    },
   });
   scene.changed = () => ingress.tell({ type: 'changed' });
   const startsWithin = async (ms: number): Promise<number> => {
@@ -95,6 +101,16 @@ describe('a proxy that has ended', () => {
 });
 
 describe('a proxy that does not take what is new', () => {
+  it('is given the rest at once, and its Node names the object that is left out', async () => {
+    const { scene, startsWithin } = startScene();
+    scene.rejects = true;
+    assert.equal(await startsWithin(1_000), 2);
+    scene.changed();
+    assert.equal(await startsWithin(1_000), 1);
+    assert.deepEqual(scene.told, [true]);
+    assert.match(scene.message, / Ingress\/default\/one:settings$/);
+  });
+
   it('goes on with what it has, is asked again soon, and its machine stays in use', async () => {
     const { scene, startsWithin } = startScene();
     await startsWithin(1_000);
