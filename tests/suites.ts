@@ -97,6 +97,7 @@ export const PARTS: readonly Part[] = [
       'actors/node/routing/dns/node-dns-sockets',
       'actors/node/routing/ingress/haproxy',
       'actors/node/routing/ingress/haproxy-gateways',
+      'actors/node/routing/ingress/haproxy-limits',
       'actors/node/routing/ip-service-range',
       'actors/node/routing/networks/lan-address-announcer',
       'actors/node/routing/packets/closed-firewall',

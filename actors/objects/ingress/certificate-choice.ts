@@ -1,10 +1,9 @@
 // Chooses the one certificate that each host is shown at each port. Pure.
 
-import type { Certificate } from './certificates.ts';
 import type { Claim, Claims } from './claims.ts';
 import type { HostOwners } from './host-owners.ts';
 import { ownerKey, ownerName, placeKey, wildcardOf } from './http-routes.ts';
-import type { HostPlace, RouteOwner, RouteProblem } from './http-routes.ts';
+import type { Certificate, HostPlace, RouteOwner, RouteProblem } from './http-routes.ts';
 
 /** Declared also while the Secret is missing, so that the claim keeps its ticket. */
 export const certificateClaim = (claims: Claims, owner: RouteOwner, place: HostPlace): Claim =>

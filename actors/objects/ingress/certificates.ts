@@ -2,20 +2,6 @@
 
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import type { Secret } from 'kubernetes-types/core/v1.d.ts';
-import type { RouteOwner } from './http-routes.ts';
-
-export interface Certificate {
-  /** The Ingress or Gateway that names it. */
-  readonly owner: RouteOwner;
-  /** NAMESPACE/NAME of its Secret. */
-  readonly secret: string;
-  /** Where machines listen for those whom it is shown to. */
-  readonly port: number;
-  /** The hosts that it is shown to; `*.example.com` for any one label. */
-  readonly hosts: readonly string[];
-  /** The chain, then the key. */
-  readonly pem: string;
-}
 
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 

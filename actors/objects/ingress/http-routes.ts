@@ -1,6 +1,5 @@
 // The types of the table of HTTP routes: which host and path route to which Services. Pure.
 
-import type { Certificate } from './certificates.ts';
 import type { RouteSettings } from './route-settings.ts';
 
 /** How a path is compared: as a whole, by its first elements, or by a regular expression from its start on. */
@@ -67,6 +66,19 @@ export interface StreamRoute {
   /** `passed` TLS ends at the pod, `opened` TLS ends here, and without TLS all connections of the port are meant. */
   readonly type: 'passed' | 'opened' | 'plain';
   readonly backends: readonly HttpBackend[];
+}
+
+export interface Certificate {
+  /** The Ingress or Gateway that names it. */
+  readonly owner: RouteOwner;
+  /** NAMESPACE/NAME of its Secret. */
+  readonly secret: string;
+  /** Where machines listen for those whom it is shown to. */
+  readonly port: number;
+  /** The hosts that it is shown to; `*.example.com` for any one label. */
+  readonly hosts: readonly string[];
+  /** The chain, then the key. */
+  readonly pem: string;
 }
 
 /** A port that is listened on. */

@@ -6,11 +6,17 @@ import type { ObjectView } from '../objects.ts';
 import { certificateEntries, SECTION_ENTRIES, textEntries } from './budget.ts';
 import type { Expense } from './budget.ts';
 import { pemOf } from './certificates.ts';
-import type { Certificate } from './certificates.ts';
 import { refuseReserved } from './host-owners.ts';
 import type { HostSettings } from './host-settings.ts';
 import { PATH_LIMIT, TLS_PORT, USUAL_DOORS, withoutEndSlashes } from './http-routes.ts';
-import type { HttpBackend, HttpRoute, PathMatch, RouteOwner, RouteProblem } from './http-routes.ts';
+import type {
+  Certificate,
+  HttpBackend,
+  HttpRoute,
+  PathMatch,
+  RouteOwner,
+  RouteProblem,
+} from './http-routes.ts';
 import { readAnnotations } from './nginx-annotations.ts';
 import type { AnnotatedSettings } from './nginx-annotations.ts';
 import type { Reservations } from './reservations.ts';

@@ -1,13 +1,12 @@
 // Combines the Ingresses that fit into the budget: their claims, the settings of their hosts, and the default backend. Pure.
 
 import { certificateClaim } from './certificate-choice.ts';
-import type { Certificate } from './certificates.ts';
 import { compareTickets } from './claims.ts';
 import type { Claims } from './claims.ts';
 import type { HostOwners } from './host-owners.ts';
 import { applyHostSettings } from './host-settings.ts';
 import { ownerKey, ownerName, TLS_PORT, USUAL_DOORS } from './http-routes.ts';
-import type { HttpRoute, RouteProblem } from './http-routes.ts';
+import type { Certificate, HttpRoute, RouteProblem } from './http-routes.ts';
 import type { ReadIngress } from './ingress-routes.ts';
 
 export interface IngressTable {

@@ -7,7 +7,7 @@ import { divideBudget } from './budget.ts';
 import type { Budget, Expense, NamespaceUsage } from './budget.ts';
 import { chooseCertificates } from './certificate-choice.ts';
 import { createClaims, NO_CLAIMS } from './claims.ts';
-import type { ClaimRecords, Tickets } from './claims.ts';
+import type { ClaimRecords, Claims, Tickets } from './claims.ts';
 import { sortByAge } from './gateway/gateway-kinds.ts';
 import { deepWildcard, readGateways } from './gateway/gateway-routes.ts';
 import type { ReadGateway, ReadGateways } from './gateway/gateway-routes.ts';
@@ -46,21 +46,23 @@ interface ReadObjects {
   readonly allIngresses: readonly ReadIngress[];
   readonly read: ReadGateways;
   readonly budget: Budget;
+  readonly claims: Claims;
 }
 
 function readObjects(
   view: View,
   reservations: Reservations,
-  { inheritedUsage }: ClaimRecords,
+  records: ClaimRecords,
   node?: string,
 ): ReadObjects {
   const ours = view.list('Ingress').filter((one) => servedClassOf(one, view) !== undefined);
   const allIngresses = sortByAge(ours, (one) => one).map((one) =>
     readIngress(one, view, reservations),
   );
-  const read = readGateways(view, node);
+  const claims = createClaims(records);
+  const read = readGateways(view, claims, node);
   const expenses = [...read.gateways.values(), ...allIngresses, ...read.routes];
-  return { allIngresses, read, budget: divideBudget(expenses, inheritedUsage) };
+  return { allIngresses, read, claims, budget: divideBudget(expenses, records.inheritedUsage) };
 }
 
 /** What each namespace uses of the proxy's configuration. No route is expanded for this. */
@@ -69,17 +71,21 @@ export const proxyUsage = (view: View, records: ClaimRecords): readonly Namespac
 
 /** With `node`, Gateways that ask for addresses of other machines are left out. */
 export function httpRoutes(view: View, node?: string, records = NO_CLAIMS): RouteTable {
-  const claims = createClaims(records);
   const reservations = readReservations(view);
+  const { allIngresses, read, claims, budget } = readObjects(view, reservations, records, node);
   const owners = createHostOwners(claims, reservations);
-  const { allIngresses, read, budget } = readObjects(view, reservations, records, node);
   const allGateways = [...read.gateways.values()];
   const fits = (expense: Expense): boolean => !budget.refused.has(expense);
   const problems = [...budget.problems];
 
   const served = allIngresses.filter(fits);
   for (const ingress of served) claimIngressHosts(ingress, owners);
-  const claimed = claimGatewayHosts(allGateways.filter(fits), read.routes.filter(fits), owners);
+  const claimed = claimGatewayHosts(
+    allGateways.filter(fits),
+    read.routes.filter(fits),
+    claims,
+    owners,
+  );
   const ingresses = ingressTable(served, claims, owners, problems);
   const gateways = gatewayTable(claimed, view, claims, owners, problems);
 

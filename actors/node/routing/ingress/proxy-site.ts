@@ -3,9 +3,9 @@
 //   host --hosts--> site --with the path: exact, prefix--> section --> its servers
 //   a host with patterns or conditions has its routes as lines instead, in their order
 
-import type { Certificate } from '../../../objects/ingress/certificates.ts';
 import { fairShare } from '../../../objects/ingress/budget.ts';
 import type {
+  Certificate,
   Door,
   HostPlace,
   HostRoutes,

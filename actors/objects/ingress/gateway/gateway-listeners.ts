@@ -3,9 +3,10 @@
 import { SSH_PORT } from '../../network/machine-ports.ts';
 import type { ObjectView } from '../../objects.ts';
 import { pemOf } from '../certificates.ts';
-import type { Certificate } from '../certificates.ts';
+import { compareTickets } from '../claims.ts';
+import type { Claim, Claims } from '../claims.ts';
 import { USUAL_DOORS } from '../http-routes.ts';
-import type { Door } from '../http-routes.ts';
+import type { Certificate, Door } from '../http-routes.ts';
 import { placeOf, serviceOf } from './gateway-address.ts';
 import {
   byAge,
@@ -94,23 +95,31 @@ interface Taken {
   readonly owner: string;
 }
 
-/** Gateways without addresses of their own share the ports of machines, and the oldest decides what each is for. */
-export function sharedPorts(view: View): ReadonlyMap<number, Taken> {
-  const gateways = listGateway(view, 'Gateway')
+/** A listener's claim to use a port for its protocol. */
+export const portClaim = (
+  claims: Claims,
+  { metadata }: Gateway,
+  { port, protocol }: Listener,
+): Claim =>
+  claims.declare(metadata?.namespace ?? '', `Gateway ${metadata?.name} port ${port} ${protocol}`);
+
+/** Gateways without addresses of their own share the ports of machines, and the first claim decides what each is for. */
+export function sharedPorts(view: View, claims: Claims): ReadonlyMap<number, Taken> {
+  const listeners = listGateway(view, 'Gateway')
     .filter((one) => isOurs(one, view) && serviceOf(one, view) === undefined)
-    .toSorted(byAge);
-  const entries = [
-    ...USUAL_DOORS.map(({ port, type }) => [port, { type, owner: 'Ingresses' }] as const),
-    ...gateways.flatMap(({ metadata, spec }) =>
-      spec.listeners.flatMap(({ port, protocol }) => {
-        const type = PROTOCOLS[protocol]?.type;
-        const owner = `Gateway ${metadata?.namespace}/${metadata?.name}`;
-        return type === undefined ? [] : [[port, { type, owner }] as const];
-      }),
-    ),
-  ];
+    .toSorted(byAge)
+    .flatMap((gateway) =>
+      gateway.spec.listeners.filter(isProtocolServed).map((listener) => ({
+        port: listener.port,
+        type: PROTOCOLS[listener.protocol]!.type,
+        owner: `Gateway ${gateway.metadata?.namespace}/${gateway.metadata?.name}`,
+        ticket: portClaim(claims, gateway, listener).ticket,
+      })),
+    )
+    .sort((a, b) => compareTickets(a.ticket, b.ticket));
+  const usual = USUAL_DOORS.map(({ port, type }) => ({ port, type, owner: 'Ingresses' }));
   // The first counts.
-  return new Map(entries.toReversed());
+  return new Map([...usual, ...listeners].toReversed().map((one) => [one.port, one]));
 }
 
 function judge(

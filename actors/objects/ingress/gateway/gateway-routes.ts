@@ -4,6 +4,7 @@ import { addressesOfNode } from '../../network/machine-ports.ts';
 import type { ObjectView } from '../../objects.ts';
 import { certificateEntries, LISTENER_ENTRIES } from '../budget.ts';
 import type { Expense } from '../budget.ts';
+import type { Claims } from '../claims.ts';
 import type { HostPlace } from '../http-routes.ts';
 import { isServedAt } from './gateway-address.ts';
 import { listGateway, ROUTE_KINDS, sortByAge } from './gateway-kinds.ts';
@@ -43,9 +44,9 @@ export interface ReadGateways {
   readonly routes: readonly ReadRoute[];
 }
 
-export function readGateways(view: View, node?: string): ReadGateways {
+export function readGateways(view: View, claims: Claims, node?: string): ReadGateways {
   const here = node === undefined ? undefined : addressesOfNode(view.get('Node', '', node));
-  const shared = sharedPorts(view);
+  const shared = sharedPorts(view, claims);
   const ours = listGateway(view, 'Gateway').filter((gateway) => isOurs(gateway, view));
   const gateways = new Map(
     sortByAge(ours, (gateway) => gateway).map((gateway): [string, ReadGateway] => {

@@ -2,15 +2,21 @@
 
 import type { ObjectView } from '../../objects.ts';
 import { certificateClaim } from '../certificate-choice.ts';
-import type { Certificate } from '../certificates.ts';
 import type { Claims } from '../claims.ts';
 import type { HostOwners, HostRefusal } from '../host-owners.ts';
 import { ownerKey, placeKey } from '../http-routes.ts';
-import type { Door, HostPlace, HttpRoute, RouteProblem, StreamRoute } from '../http-routes.ts';
+import type {
+  Certificate,
+  Door,
+  HostPlace,
+  HttpRoute,
+  RouteProblem,
+  StreamRoute,
+} from '../http-routes.ts';
 import { pathClaim } from '../route-order.ts';
 import { backendOf } from './backend-references.ts';
 import type { RouteKind } from './gateway-kinds.ts';
-import { isServed } from './gateway-listeners.ts';
+import { isServed, portClaim } from './gateway-listeners.ts';
 import type { JudgedListener } from './gateway-listeners.ts';
 import { deepWildcard, isNarrower, placesOf } from './gateway-routes.ts';
 import type { ReadGateway, ReadRoute } from './gateway-routes.ts';
@@ -46,14 +52,18 @@ const listenerPlace = ({ door, listener }: JudgedListener): HostPlace => ({
 export function claimGatewayHosts(
   given: readonly ReadGateway[],
   routes: readonly ReadRoute[],
+  claims: Claims,
   owners: HostOwners,
 ): ClaimedGateways {
   // A Gateway with parameters is not accepted, and they may restrict it.
   const gateways = given.filter(({ gateway }) => !gateway.spec.infrastructure?.parametersRef);
   const accepted = new Set(gateways);
   const isOpen = ({ refusal, conflict }: JudgedListener): boolean => !refusal && !conflict;
-  for (const { owner, listeners } of gateways) {
-    for (const one of listeners.filter(isOpen)) owners.claim(owner.namespace, listenerPlace(one));
+  for (const { owner, gateway, listeners } of gateways) {
+    for (const one of listeners.filter(isOpen)) {
+      portClaim(claims, gateway, one.listener).take();
+      owners.claim(owner.namespace, listenerPlace(one));
+    }
   }
   const placed = routes.map((route) => {
     const places = route

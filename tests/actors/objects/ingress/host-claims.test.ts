@@ -178,6 +178,18 @@ describe('the claims on a host', () => {
     }
   });
 
+  it('keep a port for its protocol when an older Gateway is edited', () => {
+    const front = gatewayOf('a/front@9', [{ port: 9_000 }]);
+    for (const port of [9_000, 9_001]) {
+      const edited = gatewayOf('b/old@1', [{ port: 9_000, protocol: 'TCP' }]);
+      const { doors } = after([front, gatewayOf('b/old@1', [{ port }])], [front, edited]);
+      assert.deepEqual(
+        doors.map(({ type }) => type),
+        ['http'],
+      );
+    }
+  });
+
   it('let the namespaces that a Gateway allows share its hosts, each path with its first route', () => {
     const at = (id: string, value: string) =>
       httpRouteOf(id, 'c/front', ['x.org'], [{ matches: [{ path: { value } }] }]);

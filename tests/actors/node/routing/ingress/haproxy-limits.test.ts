@@ -1,8 +1,7 @@
 // An object at or beyond a limit of HAProxy or the file system affects only itself.
 
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
 import { check } from '../../../../../actors/node/routing/ingress/haproxy/haproxy-program.ts';
@@ -24,6 +23,7 @@ import {
 } from '../../../objects/ingress/proxy-objects.ts';
 import { createIngressScene } from './ingress-scene.ts';
 import type { IngressScene } from './ingress-scene.ts';
+import { weakCertificate } from './weak-certificate.ts';
 
 describe('HAProxy with objects at its limits', function () {
   let scene: IngressScene;
@@ -179,13 +179,7 @@ describe('HAProxy with objects at its limits', function () {
   });
 
   it('finds 200 bad expressions and 60 weak certificates in one round, and names their owners', async () => {
-    const [key, certificate] = ['weak.key', 'weak.crt'].map((name) => join(scene.directory, name));
-    const words = 'req -x509 -newkey rsa:512 -nodes -subj /CN=weak -days 1'.split(' ');
-    execFileSync('openssl', [...words, '-keyout', key!, '-out', certificate!], { stdio: 'ignore' });
-    const weak = {
-      key: readFileSync(key!, 'utf8'),
-      certificate: readFileSync(certificate!, 'utf8'),
-    };
+    const weak = await weakCertificate(await createAuthority());
     const pattern = (name: string, value: string) =>
       route(name, { matches: [{ path: { type: 'RegularExpression', value } }] });
     const before = scene.rounds();

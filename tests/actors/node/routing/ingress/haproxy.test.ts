@@ -1,8 +1,6 @@
 // What a real HAProxy does with Ingresses, and that changes cost no request.
 
-import 'reflect-metadata';
 import assert from 'node:assert/strict';
-import { createPrivateKey, webcrypto } from 'node:crypto';
 import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -11,16 +9,16 @@ import { connect, createServer as createTcpServer } from 'node:net';
 import type { Server } from 'node:net';
 import { join } from 'node:path';
 import { connect as connectTls } from 'node:tls';
-import { Pkcs10CertificateRequestGenerator } from '@peculiar/x509';
 import { GATEWAY_KINDS } from '../../../../../actors/objects/ingress/gateway/gateway-kinds.ts';
 import type { KindAndObject } from '../../../../../actors/objects/objects.ts';
 import { missingPackages } from '../../../../debian-packages.ts';
 import { somePorts } from '../../../../some-ports.ts';
 import { skipBecause } from '../../../../skip-because.ts';
 import { createAuthority } from '../../../api/certificates.ts';
-import type { Issued, TestAuthority } from '../../../api/certificates.ts';
+import type { TestAuthority } from '../../../api/certificates.ts';
 import { createIngressScene, ingress, leading, tlsSecret } from './ingress-scene.ts';
 import type { Answer, IngressScene } from './ingress-scene.ts';
+import { weakCertificate } from './weak-certificate.ts';
 
 const nginx = (settings: Readonly<Record<string, string>>): Readonly<Record<string, string>> =>
   Object.fromEntries(
@@ -33,26 +31,6 @@ interface Echo {
   readonly headers: Readonly<Record<string, string>>;
 }
 const echoed = ({ body }: Answer): Echo => JSON.parse(body) as Echo;
-
-/** Node takes a key of so few bits, and the proxy does not. */
-async function weakCertificate(authority: TestAuthority): Promise<Issued> {
-  const algorithm = {
-    name: 'RSASSA-PKCS1-v1_5',
-    hash: 'SHA-256',
-    modulusLength: 1_024,
-    publicExponent: new Uint8Array([1, 0, 1]),
-  };
-  const keys = await webcrypto.subtle.generateKey(algorithm, true, ['sign', 'verify']);
-  const request = await Pkcs10CertificateRequestGenerator.create({
-    name: 'CN=weak',
-    keys: keys as never,
-    signingAlgorithm: algorithm,
-  });
-  const certificate = await authority.sign(request, ['w.org'], new Date(Date.now() + 3_600_000));
-  const der = Buffer.from(await webcrypto.subtle.exportKey('pkcs8', keys.privateKey));
-  const key = createPrivateKey({ key: der, format: 'der', type: 'pkcs8' });
-  return { certificate, key: key.export({ type: 'pkcs8', format: 'pem' }).toString() };
-}
 
 describe('HAProxy in front of Ingresses', function () {
   let scene: IngressScene;
