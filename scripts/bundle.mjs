@@ -41,6 +41,7 @@ const shape = {
 const LIBRARIES = {
   '@grpc/grpc-js': 'grpc',
   '@peculiar/x509': 'x509',
+  'js-yaml': 'js-yaml',
   nodemailer: 'nodemailer',
   pako: 'pako',
   'parse5-html-rewriting-stream': 'parse5',

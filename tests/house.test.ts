@@ -243,7 +243,7 @@ describe('the house', () => {
     const wrong = sources
       .filter((file) => !file.startsWith('runtime/yaml/'))
       .flatMap(importsOf)
-      .filter(({ to }) => to === 'yaml');
+      .filter(({ to }) => to === 'yaml' || to === 'js-yaml');
     assert.deepEqual(wrong.map(arrow), []);
   });
 

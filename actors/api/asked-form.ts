@@ -1,6 +1,6 @@
 // Writes answers in the encoding that the client asks for, refusals as well. What it cannot have comes in JSON.
 
-import { writeYaml } from '../../runtime/index.ts';
+import { isLargeForYaml, writeYaml, yamlPieces } from '../../runtime/index.ts';
 import { encodeObject } from './protobuf/frames.ts';
 import { CONTENT_TYPES, encodingOf } from './request/accept.ts';
 import type { ApiResponse } from './request/api-request.ts';
@@ -26,7 +26,12 @@ export function inAskedForm(accept: string | undefined, response: ApiResponse): 
     const whole = bodyOf(response) as object;
     return { type: 'bytes', status, headers, bytes: encodeObject({ ...whole, apiVersion, kind }) };
   }
-  return response.type === 'list'
-    ? { ...response, headers, isYaml: true }
+  if (response.type === 'list') return { ...response, headers, isYaml: true };
+  return isLargeForYaml(answered)
+    ? { type: 'pieces', status, headers, pieces: encoded(yamlPieces(answered)) }
     : { type: 'text', status, headers, text: writeYaml(answered) };
+}
+
+function* encoded(texts: Iterable<string>): Generator<Uint8Array> {
+  for (const text of texts) yield Buffer.from(text);
 }

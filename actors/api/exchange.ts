@@ -36,12 +36,29 @@ export interface Exchange {
   readonly annotations: Map<string, string>;
   /** Makes room for others while this request waits for somebody outside. */
   readonly leaveSeat: () => void;
+  /** For a large write: lets other work run between its stages. */
+  readonly pause?: (() => Promise<void>) | undefined;
   /** Whether rules are judged later, since others may still change the object. */
   readonly isDraft?: boolean;
 }
 
 /** The most warnings in one answer. */
 const WARNINGS_LIMIT = 32;
+/** If the warnings are longer than this together, each is shortened, as in Kubernetes. Clients limit their headers. */
+const WARNINGS_LENGTH_LIMIT = 8_192;
+const SHORT_WARNING_LENGTH = 256;
+
+/** Adds warnings to the answer, of which there may be any number. */
+export function addWarnings(
+  { warnings }: Pick<Exchange, 'warnings'>,
+  more: readonly string[],
+): void {
+  const added = new Set<string>();
+  for (const warning of more) {
+    if (added.add(warning).size >= WARNINGS_LIMIT) break;
+  }
+  warnings.push(...added);
+}
 
 export const namesOf = ({ definition }: Exchange): Named => definition.names;
 
@@ -62,10 +79,13 @@ export const presentationOf = ({
 });
 
 /** The headers with the warnings. */
-export const warningHeaders = ({ warnings }: Exchange): Record<string, readonly string[]> =>
-  warnings.length === 0
-    ? {}
-    : { warning: [...new Set(warnings)].slice(0, WARNINGS_LIMIT).map(warningHeader) };
+export function warningHeaders({ warnings }: Exchange): Record<string, readonly string[]> {
+  if (warnings.length === 0) return {};
+  const texts = [...new Set(warnings)].slice(0, WARNINGS_LIMIT);
+  const isLong = texts.reduce((sum, text) => sum + text.length, 0) > WARNINGS_LENGTH_LIMIT;
+  const sent = isLong ? texts.map((text) => text.slice(0, SHORT_WARNING_LENGTH)) : texts;
+  return { warning: sent.map(warningHeader) };
+}
 
 /** An answer with the collected warnings. */
 export const answer = (exchange: Exchange, body: unknown, status = 200): ApiResponse =>

@@ -35,6 +35,8 @@ import { createKeptItems } from './protobuf/kept-items.ts';
 import { createKindFinder } from './kind-finder.ts';
 import { createFlowControl } from './flow/flow-control.ts';
 import { createFlowOrder } from './flow/flow-order.ts';
+import { createLargeRequests } from './flow/large-requests.ts';
+import { tenantOf } from './flow/tenant.ts';
 import { createRequestAccount } from './request-account.ts';
 import { createPublication } from './openapi/publication.ts';
 import type { GatewayCounters, GatewayOptions } from './options.ts';
@@ -62,6 +64,7 @@ import { toldProtocol } from './streams/told-websocket.ts';
 import { createWatchCount } from './watch/watch-count.ts';
 import { ATTEMPTS_LIMIT } from './writes/commit.ts';
 import { DefinitionChanged } from './writes/definition-writes.ts';
+import { heapOfWrite } from './writes/write-limits.ts';
 
 export type UpgradeOutcome = (
   | PodConnection
@@ -107,6 +110,7 @@ function refuse(options: GatewayOptions, request: ApiRequest, error: unknown): A
 interface Turn {
   readonly entry: AuditEntry;
   readonly leaveSeat: () => void;
+  readonly pause?: Exchange['pause'];
 }
 
 /** For requests that need no seat. */
@@ -121,12 +125,14 @@ export function createGateway(options: GatewayOptions): Gateway {
   const servers = createExtensionServers(options.objects.view);
   const order = createFlowOrder(options.objects.view);
   const flow = createFlowControl(options.clock, order.levels);
+  const enterLarge = createLargeRequests(options.clock, options.memoryBytes);
   const kindAt = createKindFinder(options);
   const own = createPresentCatalog(options.objects.view.kinds, REVIEWS, options.extras);
   const offers = createExtensionCatalog(options, servers);
   const catalog = createMergedCatalog(own, offers);
   const counters = (): GatewayCounters => ({
     watches: count.open(),
+    watchUse: count.use(),
     ...flow.counters(),
     levels: order.levels().values(),
   });
@@ -181,7 +187,7 @@ export function createGateway(options: GatewayOptions): Gateway {
     request: ApiRequest,
     route: ResourceRoute,
     user: User,
-    { entry, leaveSeat }: Turn,
+    { entry, leaveSeat, pause }: Turn,
   ): Promise<Exchange> => {
     const definition = await kindAt(route);
     if (definition.id === 'Secret' && options.canOpenSecrets?.() === false) throw closed();
@@ -192,7 +198,7 @@ export function createGateway(options: GatewayOptions): Gateway {
     const annotations = new Map<string, string>();
     entry.annotations = annotations;
     const admittedAt = admissionRevision(options.store.view);
-    return { ...way, admittedAt, takeTurns, keptItems, warnings, annotations, leaveSeat };
+    return { ...way, admittedAt, takeTurns, keptItems, warnings, annotations, leaveSeat, pause };
   };
 
   /** Watches and logs use a seat only until they have started. */
@@ -222,7 +228,9 @@ export function createGateway(options: GatewayOptions): Gateway {
     }
     if (arrived.guest !== undefined) checkGuest(options, route, arrived.guest);
     const { readBody } = arrived;
-    const request = readBody === undefined ? arrived : { ...arrived, body: await readBody() };
+    // A watch would hold its body for as long as it lasts.
+    const hasBody = readBody !== undefined && arrived.method !== 'GET';
+    const request = hasBody ? { ...arrived, body: await readBody() } : arrived;
     if (route.type === 'path') {
       if (isPrometheusPath(route.path)) {
         // Most peers are never asked, and do without the language.
@@ -233,9 +241,21 @@ export function createGateway(options: GatewayOptions): Gateway {
         ? publication.answer(request, route.path)
         : answerPath(discovery, request, route.path);
     }
-    if (isExtraRoute(options.extras, route)) {
-      return answerExtra(options, request, route, user);
-    }
+    if (request.method === 'GET') return answerResource(request, route, user, turn);
+    const entering = enterLarge(tenantOf(user.name), heapOfWrite(options, request, route));
+    if (entering === undefined) return answerResource(request, route, user, turn);
+    const { pause, leave } = await entering;
+    await pause();
+    return answerResource(request, route, user, { ...turn, pause }).finally(leave);
+  };
+
+  const answerResource = async (
+    request: ApiRequest,
+    route: ResourceRoute,
+    user: User,
+    turn: Turn,
+  ): Promise<ApiResponse> => {
+    if (isExtraRoute(options.extras, route)) return answerExtra(options, request, route, user);
     const review = reviewOf(route);
     if (review !== undefined) return answerReview(reviewing, review, request, route, user);
     return answerObjects(request, route, user, turn);

@@ -17,10 +17,12 @@ import type { ExtraResources } from './extra-resources.ts';
 import type { LevelLimits } from './flow/level-limits.ts';
 import type { User } from './request/api-request.ts';
 import type { AnsweredRequest } from './request-account.ts';
+import type { WatchUse } from './watch/watch-count.ts';
 
 /** The numbers of open watches, of seats in use (an expensive request has several), and of waiting requests. */
 export interface GatewayCounters {
   readonly watches: number;
+  readonly watchUse: WatchUse;
   readonly seated: number;
   readonly waiting: number;
   /** The seats of each priority level. */

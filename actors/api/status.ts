@@ -34,6 +34,28 @@ export interface Status {
 /** The result of a successful request without an object. */
 export type SuccessStatus = Omit<Status, 'code' | 'message' | 'reason'>;
 
+/** The most causes in a Status, and the most characters in its message and in its causes. */
+const CAUSES_LIMIT = 1_000;
+const TEXT_LIMIT = 256 * 1024;
+
+const shortened = (text: string): string =>
+  text.length > TEXT_LIMIT
+    ? `${text.slice(0, TEXT_LIMIT)}… (cut at ${TEXT_LIMIT} characters)`
+    : text;
+
+/** The first causes, as many as fit into a Status. */
+function firstCauses(causes: readonly StatusCause[]): readonly StatusCause[] {
+  const kept: StatusCause[] = [];
+  let length = 0;
+  for (const cause of causes) {
+    if (kept.length >= CAUSES_LIMIT || length >= TEXT_LIMIT) break;
+    const { message, field = '' } = cause;
+    kept.push(message === undefined ? cause : { ...cause, message: shortened(message) });
+    length += field.length + (message?.length ?? 0);
+  }
+  return kept;
+}
+
 /** An error for the client. Any stage of a request may throw it, and the gateway turns it into the answer. */
 export class StatusError extends Error {
   readonly status: Status;
@@ -45,16 +67,17 @@ export class StatusError extends Error {
     details?: StatusDetails,
     metadata: Status['metadata'] = {},
   ) {
-    super(message);
+    super(shortened(message));
+    const causes = details?.causes && { causes: firstCauses(details.causes) };
     this.name = 'StatusError';
     this.status = {
       kind: 'Status',
       apiVersion: 'v1',
       metadata,
       status: 'Failure',
-      message,
+      message: this.message,
       ...(reason === '' ? {} : { reason }),
-      ...(details === undefined ? {} : { details }),
+      ...(details === undefined ? {} : { details: { ...details, ...causes } }),
       code,
     };
   }
@@ -179,7 +202,8 @@ export function invalid(
   name: string,
   causes: readonly StatusCause[],
 ): StatusError {
-  const told = causes.map((cause) => `${cause.field ?? ''}: ${cause.message ?? ''}`);
+  const told = firstCauses(causes).map((cause) => `${cause.field ?? ''}: ${cause.message ?? ''}`);
+  if (told.length < causes.length) told.push(`and ${causes.length - told.length} more`);
   const words = told.length === 1 ? told[0]! : `[${told.join(', ')}]`;
   return new StatusError(
     422,

@@ -1,7 +1,7 @@
 // Prepares an object for a write: validates it, fills in defaults, and sets the fields that only the server decides.
 
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.d.ts';
-import { formatFieldError } from './rules/field-errors.ts';
+import { formatFieldError, withErrorLimit } from './rules/field-errors.ts';
 import type { FieldError } from './rules/field-errors.ts';
 import { kindDefinition } from './kind-table.ts';
 import { SAID_METADATA } from './kind-definition.ts';
@@ -22,6 +22,7 @@ import {
 import { samenessOf } from './sameness.ts';
 import { invalidObject, readObject, stillMissing, withoutRepeats } from './object-reading.ts';
 import type { FieldValidation, Prepared, Read } from './object-reading.ts';
+import { cloneJson } from './values/canonical-json.ts';
 
 /** Values for a new object that the caller provides. */
 export interface Creation {
@@ -71,7 +72,7 @@ export function prepareCreateOf<K extends KindId>(
   if (strategy.hasStatus && strategy.keepsStatusOnCreate !== true) clearStatus(object);
   strategy.setDefaults(object);
   strategy.prepareCreate?.(object, creation);
-  return verdict<K>(kind, object, read, [
+  return verdict<K>(kind, object, read, () => [
     ...stillMissing(read, object),
     ...metadataErrors(kind, metadata),
     ...strategy.validate(object),
@@ -117,9 +118,7 @@ export function prepareUpdateOf<K extends KindId>(
           read.object,
           part === undefined
             ? withStatusOf(existing, read.object, strategy)
-            : structuredClone(
-                part.take(withDefaults(kind, part.take(read.object, existing)), existing),
-              ),
+            : cloneJson(part.take(withDefaults(kind, part.take(read.object, existing)), existing)),
         );
   if (subresource === undefined && strategy.hasStatus) keepStatus(object, existing);
 
@@ -140,18 +139,18 @@ export function prepareUpdateOf<K extends KindId>(
     );
     metadata.generation = (old.generation ?? 1) + (grown ? 1 : 0);
   }
-  const rules =
+  const rules = (): readonly FieldError[] =>
     subresource !== undefined && isOfStatus(subresource)
       ? (strategy.validateStatus?.(object, before) ?? [])
       : [
           ...newErrors(strategy, object, before),
           ...(part ?? { validate: strategy.validateUpdate }).validate(object, before),
         ];
-  return verdict<K>(kind, object, read, [
+  return verdict<K>(kind, object, read, () => [
     ...stillMissing(read, object),
     ...metadataErrors(kind, metadata),
     ...validateMetadataUpdate(metadata, old),
-    ...rules,
+    ...rules(),
   ]);
 }
 
@@ -192,7 +191,7 @@ function withDefaults<K extends KindId>(
   { strategy }: NamedKind<K>,
   object: Readonly<ObjectTypes[K]>,
 ): ObjectTypes[K] {
-  const copy = structuredClone(object) as ObjectTypes[K];
+  const copy = cloneJson(object) as ObjectTypes[K];
   strategy.setDefaults(copy);
   return copy;
 }
@@ -249,7 +248,7 @@ const clearStatus = (object: object): void => {
 function keepStatus(object: object, existing: object): void {
   const { status } = existing as { status?: unknown };
   if (status === undefined) clearStatus(object);
-  else Object.assign(object, { status: structuredClone(status) });
+  else Object.assign(object, { status: cloneJson(status) });
 }
 
 /** The existing object with the new status, and with the other fields that a write of the status may change. */
@@ -258,7 +257,7 @@ function withStatusOf<K extends KindId>(
   given: ObjectTypes[K],
   strategy: Strategy<K>,
 ): ObjectTypes[K] {
-  const object = structuredClone(existing) as ObjectTypes[K];
+  const object = cloneJson(existing) as ObjectTypes[K];
   keepStatus(object, given);
   object.metadata = metadataByStatus(strategy, given.metadata ?? {}, existing.metadata ?? {});
   return object;
@@ -305,13 +304,18 @@ function withoutServerParts(
   return hasStatus ? spec : rest;
 }
 
+/** More than a refusal can name. */
+const ERRORS_LIMIT = 2_000;
+
 function verdict<K extends KindId>(
-  { names }: NamedKind<K>,
+  { names, schema }: NamedKind<K>,
   object: ObjectTypes[K],
   { warnings }: Read<K>,
-  found: readonly FieldError[],
+  validate: () => readonly FieldError[],
 ): Prepared<K> {
-  const errors = withoutRepeats(found);
+  // Users' schemas limit their errors themselves: valid objects make some too, in the branches of `anyOf`.
+  const found = typeof schema === 'string' ? withErrorLimit(validate) : validate();
+  const errors = withoutRepeats(found.slice(0, ERRORS_LIMIT));
   if (errors.length === 0) return { ok: true, object, warnings };
   return invalidObject(names, object, errors);
 }

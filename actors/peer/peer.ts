@@ -254,7 +254,7 @@ async function compose(
   const { requests, print: metrics } = measuring.exposition;
   const fencing = work && startFencing(options.name, ports, parts, work);
   if (work !== undefined) spawnWork(options, ports, parts, work, fencing!);
-  spawnActors(options, ports, parts, work, duties, { extensions, measuring });
+  spawnActors(options, ports, parts, work, duties, { extensions, measuring, counters });
   const { name: node } = options;
   const judge = work?.judge ?? createPolicyJudge(objects.view, node);
   const pods = { view: objects.view, mesh, streams, judge };
@@ -368,7 +368,7 @@ function spawnActors(
   parts: OpenedParts,
   work: Work | undefined,
   duties: readonly DutyDefinition[],
-  told: { readonly extensions: ExtensionMemory; readonly measuring: Measuring },
+  told: { extensions: ExtensionMemory; measuring: Measuring; counters: () => GatewayCounters },
 ): void {
   const { system, mesh, store, objects } = parts;
   const { name, version } = options;
@@ -381,7 +381,8 @@ function spawnActors(
     ...told.measuring.survey(),
     ...(await surveyWork(name, objects.view, work)),
   });
-  const source = { name, version, mesh, store, survey, extensions: told.extensions };
+  const watches = (): GatewayCounters['watchUse'] => told.counters().watchUse;
+  const source = { name, version, mesh, store, survey, watches, extensions: told.extensions };
   system.spawn(doctorProtocol.path, doctorActor, source, supervision);
   const lifecycle = { store, objects, mesh, sparesForeignNodes: options.hasControllers === false };
   system.spawn('node-lifecycle', nodeLifecycleActor, lifecycle, supervision);

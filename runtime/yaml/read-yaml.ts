@@ -1,254 +1,288 @@
 // Parses YAML into JSON values as kubectl does, by the rules of sigs.k8s.io/yaml. Pure.
 
-import { Composer, isAlias, isMap, isScalar, isSeq, Lexer, LineCounter, Parser, visit } from 'yaml';
-import type { Alias, CST, Document, ParsedNode, Scalar as ScalarNode, YAMLMap } from 'yaml';
+import { EVENT_ID, getScalarValue, SCALAR_STYLE } from 'js-yaml';
+import type { AliasEvent, Event, ScalarEvent } from 'js-yaml';
 import { failed, ok, SkeinError } from '../errors.ts';
 import type { Result } from '../errors.ts';
 import { readJson } from './json-stream.ts';
-import { indentMargins } from './margins.ts';
-import { createNesting } from './nesting.ts';
 import { readScalar } from './scalar.ts';
 import type { Scalar } from './scalar.ts';
 import { decodeText } from './text-bytes.ts';
+import { DEPTH_LIMIT, invalidYaml, parseYaml, tooDeep, tooManyValues } from './yaml-events.ts';
+import type { ParsedYaml } from './yaml-events.ts';
 
 /** The most values and characters that aliases may add, so that a small text cannot become a very large one. */
 const ALIASED_LIMIT = 4 * 1024 * 1024;
 
-const TAG = 'tag:yaml.org,2002:';
+/** The most repeated keys that are reported. */
+const REPETITIONS_LIMIT = 100;
 
-type Node = ParsedNode | null | undefined;
+const CORE_TAG = /^(?:!!(\w+)|!<tag:yaml\.org,2002:(\w+)>)$/;
 
 interface Fields {
-  readonly values: Map<string, unknown>;
-  /** The keys in Go's notation, in which 1 and "1" differ. */
-  readonly keys: Set<string>;
+  readonly values: Record<string, unknown>;
+  /** The keys in Go's notation, in which 1 and "1" differ, and where their values begin in the text. */
+  readonly keys: Map<Scalar, number>;
 }
 
-/** A key that its map already had, and where its new value begins. */
-interface Repetition {
-  readonly key: string;
-  readonly offset: number;
-}
-
-class Refusal extends Error {}
-
-interface Reading {
-  /** The node for each alias: the last anchor of that name before it. */
-  readonly targets: ReadonlyMap<Alias, ParsedNode>;
-  /** The aliases that are being expanded. */
-  readonly open: Set<ParsedNode>;
+interface Reading extends ParsedYaml {
+  /** The index of the next event. */
+  at: number;
+  depth: number;
+  /** For the index of each alias, the index of the last node with that anchor before it. */
+  readonly targets: ReadonlyMap<number, number>;
+  /** The targets of the aliases that are being expanded. */
+  readonly open: Set<number>;
   aliased: number;
-  readonly repetitions: Repetition[];
+  values: number;
+  readonly valuesLimit: number;
+  /** Keys that their map already had, and where the new values begin. */
+  readonly repetitions: { readonly key: Scalar; readonly offset: number }[];
 }
 
-const readingOf = (document: Document): Reading => ({
-  targets: targetsOf(document),
-  open: new Set(),
-  aliased: 0,
-  repetitions: [],
-});
-
-function targetsOf(document: Document): ReadonlyMap<Alias, ParsedNode> {
-  const anchors = new Map<string, ParsedNode>();
-  const targets = new Map<Alias, ParsedNode>();
-  visit(document, {
-    Node: (_, node) => {
-      if (!isAlias(node)) {
-        if (node.anchor !== undefined) anchors.set(node.anchor, node as ParsedNode);
-        return;
-      }
-      const target = anchors.get(node.source);
-      if (target === undefined) throw new Refusal(`the alias *${node.source} means nothing`);
-      targets.set(node, target);
-    },
+function targetsOf({ events, text }: ParsedYaml): ReadonlyMap<number, number> {
+  const anchors = new Map<string, number>();
+  const targets = new Map<number, number>();
+  events.forEach((event, index) => {
+    if (event.type === EVENT_ID.DOCUMENT) anchors.clear();
+    if (!('anchorStart' in event) || event.anchorStart < 0) return;
+    const name = text.slice(event.anchorStart, event.anchorEnd);
+    if (event.type !== EVENT_ID.ALIAS) anchors.set(name, index);
+    else if (anchors.has(name)) targets.set(index, anchors.get(name)!);
+    else throw invalidYaml(`the alias *${name} means nothing`);
   });
   return targets;
 }
 
-function scalarOf({ source: text = '', type, tag }: ScalarNode): Scalar {
-  const isPlain = type === undefined || type === 'PLAIN';
+/** The name of a tag such as `!!int`, '' for any other tag, and undefined without one. */
+function tagOf(text: string, { tagStart, tagEnd }: ScalarEvent): string | undefined {
+  if (tagStart < 0) return undefined;
+  const found = CORE_TAG.exec(text.slice(tagStart, tagEnd));
+  return found?.[1] ?? found?.[2] ?? '';
+}
+
+function scalarOf(text: string, tag: string | undefined, isPlain: boolean): Scalar {
   if (tag === undefined) return isPlain ? readScalar(text) : text;
-  if (tag === `${TAG}binary`) return Buffer.from(text, 'base64').toString();
-  const kind = tag.startsWith(TAG) ? tag.slice(TAG.length) : '';
-  if (!['int', 'float', 'bool', 'null'].includes(kind)) return text;
+  if (tag === 'binary') return Buffer.from(text, 'base64').toString();
+  if (!['int', 'float', 'bool', 'null'].includes(tag)) return text;
   const read = readScalar(text);
-  const isNumber = typeof read === 'number' && (kind === 'float' || Number.isInteger(read));
+  const isNumber = typeof read === 'number' && (tag === 'float' || Number.isInteger(read));
   const fits = {
     int: isNumber,
     float: isNumber,
     bool: typeof read === 'boolean',
     null: read === null,
   };
-  if (!fits[kind as keyof typeof fits]) {
-    throw new Refusal(`${JSON.stringify(text)} is no !!${kind}`);
-  }
+  if (!fits[tag as keyof typeof fits]) throw invalidYaml(`${JSON.stringify(text)} is no !!${tag}`);
   return read;
 }
 
-function keyOf(reading: Reading, node: Node): string | number | boolean {
-  const key = valueOf(reading, node);
-  if (typeof key === 'string' || typeof key === 'number' || typeof key === 'boolean') return key;
-  throw new Refusal(`${JSON.stringify(key)} cannot be a key: put it in quotes`);
+function isMergeKey({ events, text, at }: Reading): boolean {
+  const key = events[at]!;
+  if (key.type !== EVENT_ID.SCALAR || key.valueEnd - key.valueStart !== 2) return false;
+  if (!text.startsWith('<<', key.valueStart)) return false;
+  const tag = tagOf(text, key);
+  return tag === 'merge' || (tag === undefined && key.style === SCALAR_STYLE.PLAIN);
 }
 
-const isMergeKey = (key: Node): boolean =>
-  isScalar(key) &&
-  key.value === '<<' &&
-  (key.tag === `${TAG}merge` || (key.tag === undefined && key.type === 'PLAIN'));
+/** Counts what the expansion of aliases adds. */
+function countAliased(reading: Reading, size: number): void {
+  if (reading.open.size === 0) return;
+  reading.aliased += size;
+  if (reading.aliased <= ALIASED_LIMIT) return;
+  throw invalidYaml(`its aliases open to too much: over ${ALIASED_LIMIT} values and characters`);
+}
 
-/** Expands an alias for `use`, and counts what it adds. */
-function through<T>(reading: Reading, alias: Alias, use: (target: ParsedNode) => T): T {
-  const target = reading.targets.get(alias)!;
-  if (reading.open.has(target)) throw new Refusal(`the anchor &${alias.source} holds itself`);
+function countValue(reading: Reading): void {
+  if (++reading.values > reading.valuesLimit) throw tooManyValues(reading.valuesLimit);
+  countAliased(reading, 1);
+}
+
+function nested<T>(reading: Reading, read: () => T): T {
+  if (++reading.depth > DEPTH_LIMIT) throw tooDeep();
+  const value = read();
+  reading.depth--;
+  return value;
+}
+
+/** Calls `read` at the target of the next event, which is an alias. */
+function expand<T>(reading: Reading, read: () => T): T {
+  const { at, text } = reading;
+  const target = reading.targets.get(at)!;
+  if (reading.open.has(target)) {
+    const { anchorStart, anchorEnd } = reading.events[at] as AliasEvent;
+    throw invalidYaml(`the anchor &${text.slice(anchorStart, anchorEnd)} holds itself`);
+  }
   reading.open.add(target);
-  const value = use(target);
+  reading.at = target;
+  const value = read();
+  reading.at = at + 1;
   reading.open.delete(target);
   return value;
 }
 
-/** Merges `<<: *base`, or several of them in a list, where earlier ones take precedence. */
-function merge(reading: Reading, fields: Fields, node: Node): void {
-  if (isAlias(node)) {
-    through(reading, node, (target) => {
-      if (!isMap(target)) throw new Refusal('<< takes a map, or a list of maps');
-      fill(reading, fields, target);
-    });
-  } else if (isMap(node)) fill(reading, fields, node);
-  else if (isSeq(node)) {
-    for (const item of node.items.toReversed()) {
-      if (isSeq(item)) throw new Refusal('<< takes a map, or a list of maps');
-      merge(reading, fields, item);
-    }
-  } else throw new Refusal('<< takes a map, or a list of maps');
+/** Enters the collection at the next event, and calls `read` until its end. */
+function eachItem(reading: Reading, read: () => void): void {
+  nested(reading, () => {
+    reading.at++;
+    while (reading.events[reading.at]!.type !== EVENT_ID.POP) read();
+    reading.at++;
+  });
+}
+
+/** The entries of the map, or of the alias of a map, that `<<` names. */
+function mergedFields(reading: Reading): Fields {
+  const { type } = reading.events[reading.at]!;
+  if (type === EVENT_ID.ALIAS) return expand(reading, () => mergedFields(reading));
+  if (type !== EVENT_ID.MAPPING) throw invalidYaml('<< takes a map, or a list of maps');
+  countValue(reading);
+  return fieldsOf(reading);
+}
+
+/** Where a value begins in the text; negative if it is empty. */
+function offsetOf(event: Event): number {
+  if (event.type === EVENT_ID.ALIAS) return event.anchorStart;
+  if (event.type !== EVENT_ID.SCALAR) return 'start' in event ? event.start : -1;
+  // The header of a block scalar is on the line before its text.
+  return event.valueStart - (event.style >= SCALAR_STYLE.LITERAL_BLOCK ? 1 : 0);
 }
 
 /** A repeated key replaces the earlier one, even if that was merged. */
-function fill(reading: Reading, fields: Fields, node: YAMLMap): void {
-  for (const { key, value } of node.items as { key: Node; value: Node }[]) {
-    if (isMergeKey(key)) {
-      merge(reading, fields, value);
-      continue;
+function setField(
+  reading: Reading,
+  fields: Fields,
+  key: Scalar,
+  value: unknown,
+  offset: number,
+): void {
+  const { repetitions } = reading;
+  if (fields.keys.has(key) && repetitions.length < REPETITIONS_LIMIT)
+    repetitions.push({ key, offset });
+  fields.keys.set(key, offset);
+  if (key !== '__proto__') fields.values[String(key)] = value;
+  else
+    Object.defineProperty(fields.values, key, {
+      value,
+      enumerable: true,
+      writable: true,
+      configurable: true,
+    });
+}
+
+function fieldsOf(reading: Reading): Fields {
+  const fields: Fields = { values: {}, keys: new Map() };
+  eachItem(reading, () => {
+    if (isMergeKey(reading)) return merge(reading, fields);
+    const keyOffset = offsetOf(reading.events[reading.at]!);
+    const key = valueOf(reading);
+    if (typeof key === 'object') {
+      throw invalidYaml(`${JSON.stringify(key).slice(0, 100)} cannot be a key: put it in quotes`);
     }
-    const name = keyOf(reading, key);
-    const told = JSON.stringify(name);
-    fields.values.set(String(name), valueOf(reading, value));
-    if (fields.keys.has(told)) {
-      reading.repetitions.push({ key: told, offset: (value ?? key)?.range?.[0] ?? 0 });
+    const offset = Math.max(keyOffset, offsetOf(reading.events[reading.at]!));
+    countValue(reading);
+    setField(reading, fields, key as Scalar, valueOf(reading), offset);
+  });
+  return fields;
+}
+
+/** Merges `<<: *base`, or several of them in a list, where earlier ones take precedence. */
+function merge(reading: Reading, fields: Fields): void {
+  const maps: Fields[] = [];
+  const take = (): void => void maps.push(mergedFields(reading));
+  if (reading.events[++reading.at]!.type === EVENT_ID.SEQUENCE) eachItem(reading, take);
+  else take();
+  for (const { keys, values } of maps.toReversed()) {
+    for (const [key, offset] of keys) {
+      countValue(reading);
+      setField(reading, fields, key, values[String(key)], offset);
     }
-    fields.keys.add(told);
   }
 }
 
-function valueOf(reading: Reading, node: Node): unknown {
-  if (node === null || node === undefined) return null;
-  if (isAlias(node)) return through(reading, node, (target) => valueOf(reading, target));
-  if (reading.open.size > 0) {
-    reading.aliased += 1 + (isScalar(node) ? (node.source ?? '').length : 0);
-    if (reading.aliased > ALIASED_LIMIT) throw new Refusal('its aliases open to too much');
+function valueOf(reading: Reading): unknown {
+  const event = reading.events[reading.at]!;
+  if (event.type === EVENT_ID.ALIAS) return expand(reading, () => valueOf(reading));
+  if (event.type === EVENT_ID.MAPPING) return fieldsOf(reading).values;
+  if (event.type !== EVENT_ID.SCALAR) {
+    const items: unknown[] = [];
+    eachItem(reading, () => {
+      countValue(reading);
+      items.push(valueOf(reading));
+    });
+    return items;
   }
-  if (isScalar(node)) {
-    const value = scalarOf(node);
-    if (typeof value !== 'number' || Number.isFinite(value)) return value;
-    throw new Refusal(`${String(node.value)} is a number that JSON does not know`);
-  }
-  if (isSeq(node)) return node.items.map((item) => valueOf(reading, item as Node));
-  const fields: Fields = { values: new Map(), keys: new Set() };
-  fill(reading, fields, node);
-  return Object.fromEntries(fields.values);
+  reading.at++;
+  countAliased(reading, event.valueEnd - event.valueStart + event.tagEnd - event.tagStart);
+  const text = getScalarValue(reading.text, event);
+  const value = scalarOf(text, tagOf(reading.text, event), event.style === SCALAR_STYLE.PLAIN);
+  if (typeof value !== 'number' || Number.isFinite(value)) return value;
+  throw invalidYaml(`${text} is a number that JSON does not know`);
 }
 
-/** The deepest nesting that is allowed. No object of the API is nested so deeply. */
-const DEPTH_LIMIT = 200;
-
-/** Does the same as the library's own parser, but also checks the depth. */
-function* tokensOf(text: string): Generator<CST.Token> {
-  const parser = new Parser();
-  const depthAfter = createNesting();
-  for (const word of new Lexer().lex(text)) {
-    if (depthAfter(word) > DEPTH_LIMIT) {
-      throw new Refusal(`it is nested more than ${DEPTH_LIMIT} levels deep`);
-    }
-    yield* parser.next(word);
+function describeRepetitions({ text, repetitions }: Reading): readonly string[] {
+  const lines = new Map<number, number>();
+  let line = 1;
+  let lineEnd = text.indexOf('\n');
+  for (const { offset } of repetitions.toSorted((one, other) => one.offset - other.offset)) {
+    for (; lineEnd >= 0 && lineEnd < offset; line++) lineEnd = text.indexOf('\n', lineEnd + 1);
+    lines.set(offset, line);
   }
-  yield* parser.end();
+  return repetitions.map(
+    ({ key, offset }) =>
+      `line ${lines.get(offset)}: key ${JSON.stringify(key).slice(0, 1_000)} already set in map`,
+  );
 }
 
-const parse = (text: string): readonly Document[] => [
-  ...new Composer({
-    schema: 'failsafe',
-    strict: false,
-    uniqueKeys: false,
-    resolveKnownTags: false,
-    logLevel: 'silent',
-  }).compose(tokensOf(text)),
-];
-
-const lineAt = (text: string, offset: number): number => text.slice(0, offset).split('\n').length;
-
-/** Also accepts the line ends of old Macs and of mainframes. */
-const LINE_END = /\r\n?|\u0085/g;
-
-/** Characters that do not occur in text, but in binary files. */
-const CONTROL = /(?![\t\n])[\p{Cc}\ufffe\uffff]/u;
-
-interface Parsed {
-  readonly documents: readonly Document[];
-  /** What was parsed. Its lines are those of the given text. */
-  readonly text: string;
-}
-
-/** Lines at the left margin are only indented if the text cannot be parsed otherwise. */
-function parsedText(given: string): Parsed {
-  const text = given.replaceAll(LINE_END, '\n');
-  const control = text.search(CONTROL);
-  if (control >= 0) {
-    const code = text.charCodeAt(control).toString(16).padStart(4, '0');
-    throw new Refusal(
-      `line ${lineAt(text, control)} holds the control character U+${code}: is it a text?`,
-    );
-  }
-  const documents = parse(text);
-  const error = documents.flatMap(({ errors }) => errors)[0];
-  if (error === undefined) return { documents, text };
-  const indented = indentMargins(text);
-  const again = parse(indented);
-  if (again.every(({ errors }) => errors.length === 0)) return { documents: again, text: indented };
-  throw new Refusal(`line ${lineAt(text, error.pos[0])}: ${error.message}`);
+export interface YamlContent {
+  /** The value of each document. An empty document is null. */
+  readonly documents: readonly unknown[];
+  /** The first hundred repeated keys, in the words of sigs.k8s.io/yaml: `line 3: key "a" already set in map`. */
+  readonly repeatedKeys: readonly string[];
 }
 
 /**
- * The value of each document in a text or in a file's bytes. An empty document is null. Errors contain the line, if it
- * is known.
+ * Reads a text with at most `valuesLimit` items and fields, counted after aliases are expanded. Errors: `too-large`
+ * beyond that limit, and `invalid`, with the line if it is known.
  */
+export function readYamlContent(text: string, valuesLimit = Infinity): Result<YamlContent> {
+  try {
+    const parsed = parseYaml(text, valuesLimit);
+    const reading: Reading = {
+      ...parsed,
+      at: 0,
+      depth: 0,
+      targets: targetsOf(parsed),
+      open: new Set(),
+      aliased: 0,
+      values: 0,
+      valuesLimit,
+      repetitions: [],
+    };
+    const documents: unknown[] = [];
+    while (reading.at < parsed.events.length) {
+      let content: unknown = null;
+      eachItem(reading, () => (content = valueOf(reading)));
+      documents.push(content);
+    }
+    return ok({ documents, repeatedKeys: describeRepetitions(reading) });
+  } catch (error) {
+    if (!(error instanceof SkeinError)) throw error;
+    return failed(error);
+  }
+}
+
+/** The value of each document in a text or in a file's bytes. Errors as for `readYamlContent`. */
 export function readYaml(source: string | Uint8Array): Result<readonly unknown[]> {
   const text = typeof source === 'string' ? ok(source) : decodeText(source);
   if (!text.ok) return text;
   const json = readJson(text.value);
   if (json !== undefined) return ok(json);
-  try {
-    const { documents } = parsedText(text.value);
-    return ok(documents.map((one) => valueOf(readingOf(one), one.contents as Node)));
-  } catch (error) {
-    if (!(error instanceof Refusal)) throw error;
-    return failed(new SkeinError('invalid', error.message));
-  }
+  const content = readYamlContent(text.value);
+  return content.ok ? ok(content.value.documents) : content;
 }
 
-/**
- * Names each repeated key of a text that `readYaml` accepts, in the words of sigs.k8s.io/yaml:
- * `line 3: key "a" already set in map`.
- */
-export function repeatedKeys(source: string): readonly string[] {
-  const { documents, text } = parsedText(source);
-  const found = documents.flatMap((document) => {
-    const reading = readingOf(document);
-    valueOf(reading, document.contents as Node);
-    return reading.repetitions;
-  });
-  if (found.length === 0) return [];
-  const lines = new LineCounter();
-  for (let at = 0; at >= 0; at = text.indexOf('\n', at) + 1 || -1) lines.addNewLine(at);
-  return found.map(
-    ({ key, offset }) => `line ${lines.linePos(offset).line}: key ${key} already set in map`,
-  );
+/** The repeated keys of a text that `readYaml` accepts. */
+export function repeatedKeys(text: string): readonly string[] {
+  const content = readYamlContent(text);
+  return content.ok ? content.value.repeatedKeys : [];
 }

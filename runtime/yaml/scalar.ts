@@ -23,7 +23,11 @@ const FRACTION = /^[-+]?(\.[0-9]+|[0-9]+(\.[0-9]*)?)([eE][-+]?[0-9]+)?$/;
 const LARGEST = 2n ** 64n - 1n;
 const SMALLEST = -(2n ** 63n);
 
+/** Longer texts are beyond that range, and BigInt would take long to find that out. */
+const DIGITS_LIMIT = 1_000;
+
 function wholeNumber(text: string): number | undefined {
+  if (text.length > DIGITS_LIMIT) return undefined;
   const [, sign, digits = ''] = WHOLE.exec(text) ?? [];
   if (sign === undefined) return undefined;
   const isOctal = /^0[0-7]/.test(digits);

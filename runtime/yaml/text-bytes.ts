@@ -23,8 +23,11 @@ function firstForeignByte(bytes: Uint8Array): { readonly line: number; readonly 
   // Each invalid byte appears as one replacement character. The text before it has the same length in bytes as in the
   // file.
   let at = known.indexOf('\ufffd');
+  let counted = 0;
+  let before = bytes[0] === 0xef ? 3 : 0;
   while (at >= 0) {
-    const before = Buffer.byteLength(known.slice(0, at)) + (bytes[0] === 0xef ? 3 : 0);
+    before += Buffer.byteLength(known.slice(counted, at));
+    counted = at;
     if (bytes[before] !== 0xef) {
       return { line: known.slice(0, at).split('\n').length, byte: bytes[before] ?? 0 };
     }

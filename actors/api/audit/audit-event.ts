@@ -1,11 +1,9 @@
 // Makes events of `audit.k8s.io/v1` from requests and answers. Pure.
 
-import { decodeText, readYaml } from '../../../runtime/index.ts';
 import type { Attributes } from '../authorization/attributes.ts';
-import { decodeProtobuf } from '../protobuf/decode.ts';
 import { PROTOBUF_TYPE } from '../protobuf/messages.ts';
 import type { ApiRequest, ApiResponse, User } from '../request/api-request.ts';
-import { isObject, mediaTypeOf } from '../request/body.ts';
+import { decodeValue, isObject, mediaTypeOf } from '../request/body.ts';
 import type { JsonObject } from '../request/json-object.ts';
 import type { AuditEntry } from './audit-log.ts';
 import { AUDIT_VERSION } from './audit-policy.ts';
@@ -58,12 +56,8 @@ function sentObject(body: Uint8Array, contentType: string | undefined): unknown 
   if (body.length === 0) return undefined;
   const type = mediaTypeOf(contentType);
   try {
-    if (type === PROTOBUF_TYPE) return decodeProtobuf(body);
-    const text = decodeText(body);
-    if (!text.ok) return undefined;
-    if (!type.endsWith('yaml')) return JSON.parse(text.value) as unknown;
-    const documents = readYaml(text.value);
-    return documents.ok ? documents.value[0] : undefined;
+    if (type === PROTOBUF_TYPE) return decodeValue(body, type);
+    return decodeValue(body, type.endsWith('yaml') ? 'application/yaml' : 'application/json');
   } catch {
     return undefined;
   }

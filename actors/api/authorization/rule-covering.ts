@@ -8,25 +8,43 @@ const ALL = '*';
 /** The most combinations of verb and resource in one rule; a larger rule must be split. */
 const DEEDS_LIMIT = 50_000;
 
+/** The search ends after so many resources that are not covered. */
+const MISSING_LIMIT = 100;
+
+/** Lists up to this length are searched without an index. */
+const SHORT_LIST = 16;
+
+/** The most comparisons of a wanted rule or permission with a held rule. */
+const COMPARISONS_LIMIT = 5_000_000;
+
 export type Covering =
   /** Empty when everything is covered. */
   | { readonly type: 'judged'; readonly missing: readonly PolicyRule[] }
   | { readonly type: 'too-many'; readonly deeds: number; readonly limit: number };
 
+/** The lists of stored rules are long-lived, and may be long. */
+const sets = new WeakMap<readonly string[], ReadonlySet<string>>();
+
+function has(list: readonly string[], item: string): boolean {
+  if (list.length <= SHORT_LIST) return list.includes(item);
+  if (!sets.has(list)) sets.set(list, new Set(list));
+  return sets.get(list)!.has(item);
+}
+
 const hasAll = (
   held: readonly string[] | undefined = [],
   wanted: readonly string[] | undefined = [],
-): boolean => held.includes(ALL) || wanted.every((one) => held.includes(one));
+): boolean => has(held, ALL) || wanted.every((one) => has(held, one));
 
 function resourcesCover(
   held: readonly string[] | undefined = [],
   wanted: readonly string[] | undefined = [],
 ): boolean {
-  if (held.includes(ALL)) return true;
+  if (has(held, ALL)) return true;
   return wanted.every((one) => {
-    if (held.includes(one)) return true;
+    if (has(held, one)) return true;
     const slash = one.indexOf('/');
-    return slash >= 0 && held.includes(`${ALL}${one.slice(slash)}`);
+    return slash >= 0 && has(held, `${ALL}${one.slice(slash)}`);
   });
 }
 
@@ -36,7 +54,7 @@ function namesCover(
   wanted: readonly string[] | undefined = [],
 ): boolean {
   if (held.length === 0) return true;
-  return wanted.length > 0 && wanted.every((one) => held.includes(one));
+  return wanted.length > 0 && wanted.every((one) => has(held, one));
 }
 
 const covers = (held: PolicyRule, wanted: PolicyRule): boolean =>
@@ -61,6 +79,7 @@ const deedsOf = ({
 
 /** Splits a rule into rules with one verb and one resource each. */
 function* singleDeeds(rule: PolicyRule): Generator<PolicyRule> {
+  if (rule.verbs.length === 0) return;
   const { apiGroups = [], resources = [], resourceNames = [], nonResourceURLs = [] } = rule;
   const names = resourceNames.length === 0 ? [undefined] : resourceNames;
   for (const path of nonResourceURLs) {
@@ -79,21 +98,32 @@ function* singleDeeds(rule: PolicyRule): Generator<PolicyRule> {
 
 /** The rules in `wanted` that `held` does not cover, grouped by resource. */
 export function uncovered(held: readonly PolicyRule[], wanted: readonly PolicyRule[]): Covering {
-  const missing = new Map<string, PolicyRule>();
+  const limit = Math.min(DEEDS_LIMIT, Math.floor(COMPARISONS_LIMIT / held.length));
+  if (wanted.length > limit) return { type: 'too-many', deeds: wanted.length, limit };
   const left = wanted.filter((rule) => !held.some((own) => covers(own, rule)));
   const deeds = left.reduce((sum, rule) => sum + deedsOf(rule), 0);
-  if (deeds > DEEDS_LIMIT) return { type: 'too-many', deeds, limit: DEEDS_LIMIT };
+  if (deeds > limit) return { type: 'too-many', deeds, limit };
+  const missing = new Map<string, { readonly what: object; readonly verbs: Set<string> }>();
   for (const rule of left) {
     for (const deed of singleDeeds(rule)) {
       if (held.some((own) => covers(own, deed))) continue;
       const { verbs, ...what } = deed;
       const key = JSON.stringify(what);
-      const others = missing.get(key)?.verbs ?? [];
-      missing.set(key, { ...what, verbs: [...new Set([...others, ...verbs])] });
+      if (!missing.has(key)) missing.set(key, { what, verbs: new Set() });
+      missing.get(key)!.verbs.add(verbs[0]!);
+      // Enough to refuse the role and to say why.
+      if (missing.size > MISSING_LIMIT) return judged(missing.values());
     }
   }
-  return { type: 'judged', missing: [...missing.values()] };
+  return judged(missing.values());
 }
+
+const judged = (
+  missing: Iterable<{ readonly what: object; readonly verbs: Set<string> }>,
+): Covering => ({
+  type: 'judged',
+  missing: [...missing].map(({ what, verbs }) => ({ ...what, verbs: [...verbs] })),
+});
 
 const quoted = (list: readonly string[]): string =>
   `[${list.map((one) => JSON.stringify(one)).join(' ')}]`;

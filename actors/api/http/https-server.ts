@@ -12,6 +12,7 @@ import type { Clock, Logger } from '../../../runtime/index.ts';
 import { asSkeinError, packageText, SkeinError } from '../../../runtime/index.ts';
 import type { Gateway } from '../gateway.ts';
 import { refusal } from '../request/api-request.ts';
+import { StatusError } from '../status.ts';
 import { warningHeader } from '../reads/revisions.ts';
 import { acceptedAuthorities, createCertificateReader } from './client-certificate.ts';
 import type { ClientAuthorities } from './client-certificate.ts';
@@ -43,6 +44,8 @@ const HANDSHAKE_MS = 10_000;
 const IDLE_MS = 120_000;
 /** A client that reads none of its waiting data for this long is disconnected. */
 const STALLED_MS = 60_000;
+/** How long a client has to read the refusal of a request that cannot be parsed. */
+const LINGER_MS = 1_000;
 /** How often TCP checks whether a silent client is still connected. */
 const KEEP_ALIVE_MS = 30_000;
 
@@ -106,7 +109,7 @@ type BothServer = Http2SecureServer &
   Pick<
     Server,
     'maxHeadersCount' | 'headersTimeout' | 'requestTimeout' | 'keepAliveTimeout' | 'timeout'
-  > & { connectionsCheckingInterval: number };
+  > & { connectionsCheckingInterval: number; maxHeaderSize: number };
 
 async function listen(server: BothServer, host: string, port: number): Promise<void> {
   await new Promise<void>((resolve, reject) => {
@@ -119,7 +122,8 @@ async function listen(server: BothServer, host: string, port: number): Promise<v
   });
 }
 
-function limit(server: BothServer): void {
+function limit(server: BothServer, clock: Clock): void {
+  server.maxHeaderSize = HEADER_LIMIT_BYTES;
   server.maxConnections = CONNECTIONS_LIMIT;
   server.maxHeadersCount = HEADERS_LIMIT;
   server.headersTimeout = HEADERS_MS;
@@ -136,10 +140,31 @@ function limit(server: BothServer): void {
     socket.setNoDelay(true);
     if (socket.alpnProtocol !== 'h2') readInTurn(socket);
   });
-  server.on('clientError', (_error: Error, socket: Duplex) => {
-    if (socket.writable) socket.end('HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n');
-    else socket.destroy();
+  const refused = new WeakSet<Duplex>();
+  server.on('clientError', (error: NodeJS.ErrnoException, socket: Duplex) => {
+    // The rest of the request causes further errors. Closing while it arrives would discard the answer.
+    if (refused.has(socket)) return;
+    if (!socket.writable) return void socket.destroy();
+    refused.add(socket);
+    socket.end(error.code === 'HPE_HEADER_OVERFLOW' ? headersTooLarge() : BAD_REQUEST);
+    const timer = clock.setTimer(LINGER_MS, () => socket.destroy());
+    socket.once('close', () => timer.cancel());
   });
+}
+
+const BAD_REQUEST = 'HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n';
+
+function headersTooLarge(): string {
+  const words = `the path and headers of the request are over the limit of ${HEADER_LIMIT_BYTES} bytes`;
+  const body = JSON.stringify(new StatusError(431, 'RequestEntityTooLarge', words).status);
+  return [
+    'HTTP/1.1 431 Request Header Fields Too Large',
+    'Connection: close',
+    'Content-Type: application/json',
+    `Content-Length: ${body.length}`,
+    '',
+    body,
+  ].join('\r\n');
 }
 
 /**
@@ -195,13 +220,12 @@ export async function startHttpsServer(options: ApiServerOptions): Promise<ApiSe
       allowHTTP1: true,
       requestCert: true,
       rejectUnauthorized: false,
-      maxHeaderSize: HEADER_LIMIT_BYTES,
       handshakeTimeout: HANDSHAKE_MS,
     } as SecureServerOptions) as BothServer;
   } catch (error) {
     throw new SkeinError('invalid', 'the serving key or certificate cannot be read', {}, error);
   }
-  limit(server);
+  limit(server, clock);
   const connections = trackSessions(server);
   const { zones } = options;
   const endLed = zones && leadToZones(server, { zones, clock, log, helloMs: HANDSHAKE_MS });

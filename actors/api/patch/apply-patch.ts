@@ -10,6 +10,8 @@ import { jsonPatch } from './json-patch.ts';
 import { mergePatch } from './merge-patch.ts';
 import type { PatchSchema } from './patch-schema.ts';
 import { strategicMerge } from './strategic-merge.ts';
+import { checkShape, PATCHED_DEPTH_LIMIT, SHAPE_LIMITS } from '../request/body-shape.ts';
+import type { Shape } from '../request/body-shape.ts';
 
 /** Returns the patched target, without changing the given one. Throws 400, 413 or 422. */
 export type Patch = (target: JsonObject, schema: PatchSchema | undefined) => JsonObject;
@@ -41,13 +43,18 @@ export function isApplyPatch({ headers }: ApiRequest): boolean {
   return mediaType === APPLY;
 }
 
-function settled(patched: unknown): JsonObject {
+function settled(patched: unknown, limits: Shape): JsonObject {
+  checkShape(patched, 'the patched object', limits, PATCHED_DEPTH_LIMIT);
   if (isObject(patched)) return patched;
   throw unprocessable('the patch leaves something that is no object');
 }
 
 /** Parses a patch. Throws 400 for a malformed one, and 415 for a type that is not accepted. */
-export function parsePatch({ body, headers }: ApiRequest, accepted = PATCH_TYPES): Patch {
+export function parsePatch(
+  { body, headers }: ApiRequest,
+  accepted = PATCH_TYPES,
+  limits = SHAPE_LIMITS,
+): Patch {
   const mediaType = mediaTypeOf(headers['content-type']);
   if (!accepted.includes(mediaType)) {
     throw unsupportedMediaType(
@@ -56,13 +63,13 @@ export function parsePatch({ body, headers }: ApiRequest, accepted = PATCH_TYPES
     );
   }
   if (body.length === 0) throw badRequest('the request needs a body: send a patch');
-  const patch = decodeValue(body, 'application/json');
+  const patch = decodeValue(body, 'application/json', limits);
   if (mediaType === 'application/json-patch+json') {
-    return (target) => settled(jsonPatch(target, patch));
+    return (target) => settled(jsonPatch(target, patch), limits);
   }
   if (!isObject(patch)) throw badRequest('the patch must be an object');
   if (mediaType === 'application/merge-patch+json') {
-    return (target) => settled(mergePatch(target, patch));
+    return (target) => settled(mergePatch(target, patch), limits);
   }
-  return (target, schema) => strategicMerge(target, patch, schema);
+  return (target, schema) => settled(strategicMerge(target, patch, schema), limits);
 }

@@ -4,6 +4,8 @@ import fastJsonPatch from 'fast-json-patch';
 import type { Operation } from 'fast-json-patch';
 import { isObject } from '../request/body.ts';
 import { badRequest, tooLarge, unprocessable } from '../status.ts';
+import { checkShape, PATCHED_DEPTH_LIMIT, UNLIMITED } from '../request/body-shape.ts';
+import { createSpend } from './patch-work.ts';
 
 /** The most operations in one patch, as in Kubernetes. */
 const OPERATIONS_LIMIT = 10_000;
@@ -71,6 +73,31 @@ function unresolved(document: unknown, operation: Operation): string | undefined
   return holds(document, mayBeNew ? segments.slice(0, -1) : segments) ? undefined : path;
 }
 
+/** The steps for each value that is copied, which stays in memory. */
+const COPY_STEPS = 5;
+/** Moving an item of a list is this much cheaper than copying a value. */
+const SHIFTS_PER_STEP = 100;
+
+/** How many items of a list may have to move for an operation. */
+function shiftsOf(document: unknown, { op, path }: Operation): number {
+  const segments = segmentsOf(path);
+  const list =
+    op === 'add' || op === 'remove' ? valueAt(document, segments.slice(0, -1)) : undefined;
+  return Array.isArray(list) ? Math.max(0, list.length - Number(segments.at(-1))) || 0 : 0;
+}
+
+/** `move` and `copy` as `remove` and `add`. The library would copy the whole document to check either. */
+function stepsOf(document: unknown, operation: Operation): readonly Operation[] {
+  if (operation.op !== 'move' && operation.op !== 'copy') return [structuredClone(operation)];
+  const { op, from, path } = operation;
+  const value = valueAt(document, segmentsOf(from));
+  if (op === 'copy') return [{ op: 'add', path, value: structuredClone(value) }];
+  return [
+    { op: 'remove', path: from },
+    { op: 'add', path, value },
+  ];
+}
+
 /**
  * Returns the target after all operations. Throws 400 for an invalid patch, and 422 for one that cannot be applied to
  * the target.
@@ -85,6 +112,7 @@ export function jsonPatch(target: unknown, patch: unknown): unknown {
   const operations = patch.map(checkOperation);
   let document = structuredClone(target);
   let copied = 0;
+  const spend = createSpend();
   for (const [index, operation] of operations.entries()) {
     const missing = unresolved(document, operation);
     if (missing !== undefined) {
@@ -92,25 +120,29 @@ export function jsonPatch(target: unknown, patch: unknown): unknown {
         `operation ${index} of the JSON patch (${operation.op}): there is nothing at ${missing}`,
       );
     }
-    if (operation.op === 'copy') {
-      copied += JSON.stringify(valueAt(document, segmentsOf(operation.from))).length;
+    if (operation.op === 'copy' || operation.op === 'move') {
+      const value = valueAt(document, segmentsOf(operation.from));
+      const what = `the value at ${operation.from}`;
+      const { values } = checkShape(value, what, UNLIMITED, PATCHED_DEPTH_LIMIT);
+      spend(values * (operation.op === 'copy' ? COPY_STEPS : 1));
+      if (operation.op === 'copy') copied += JSON.stringify(value).length;
       if (copied > COPIED_LENGTH_LIMIT) {
         throw tooLarge(`the JSON patch copies more than ${COPIED_LENGTH_LIMIT} characters`);
       }
     }
-    try {
-      document = fastJsonPatch.applyOperation(
-        document,
-        structuredClone(operation),
-        true,
-        true,
-        true,
-      ).newDocument;
-    } catch (error) {
-      const why = (error as Error).message.split('\n', 1)[0]!;
-      throw unprocessable(
-        `operation ${index} of the JSON patch (${operation.op} ${operation.path}) cannot be applied: ${why}`,
-      );
+    for (const step of stepsOf(document, operation)) {
+      spend(shiftsOf(document, step) / SHIFTS_PER_STEP);
+      try {
+        // The removal of a `move` may have changed where its path leads.
+        if (operation.op === 'move' && unresolved(document, step) !== undefined)
+          throw new Error('its path is gone after the removal');
+        document = fastJsonPatch.applyOperation(document, step, true, true, true).newDocument;
+      } catch (error) {
+        const why = (error as Error).message.split('\n', 1)[0]!;
+        throw unprocessable(
+          `operation ${index} of the JSON patch (${operation.op} ${operation.path}) cannot be applied: ${why}`,
+        );
+      }
     }
   }
   return document;

@@ -6,11 +6,16 @@ import { badRequest } from '../status.ts';
 import type { Identity } from './list-order.ts';
 import { orderElements } from './list-order.ts';
 import type { PatchSchema } from './patch-schema.ts';
+import { createSpend } from './patch-work.ts';
+import type { Spend } from './patch-work.ts';
 
 const DIRECTIVE = '$patch';
 const RETAIN_KEYS = '$retainKeys';
 const DELETE_FROM = '$deleteFromPrimitiveList/';
 const ORDER_OF = '$setElementOrder/';
+
+/** The steps for each item of a list that is merged and sorted. */
+const MERGE_STEPS = 3;
 
 const isDirective = (key: string): boolean =>
   key === DIRECTIVE ||
@@ -62,7 +67,7 @@ function listDirectives(
 ): { readonly target: readonly unknown[]; readonly patch: readonly unknown[] } {
   const identity = identityBy(mergeKey);
   const plain: unknown[] = [];
-  const deleted: unknown[] = [];
+  const deleted = new Set<unknown>();
   let replaces = false;
   for (const element of patch) {
     const directive = isObject(element) ? element[DIRECTIVE] : undefined;
@@ -72,12 +77,12 @@ function listDirectives(
       if (identity(element) === undefined) {
         throw badRequest(`invalid patch: {"$patch":"delete"} needs the merge key ${mergeKey}`);
       }
-      deleted.push(identity(element));
+      deleted.add(identity(element));
     } else if (directive === 'merge') plain.push(settleDirective(element as JsonObject));
     else throw badRequest(`invalid patch: unknown $patch ${JSON.stringify(directive)} in a list`);
   }
   if (replaces) return { target: [], patch: plain };
-  return { target: target.filter((element) => !deleted.includes(identity(element))), patch: plain };
+  return { target: target.filter((element) => !deleted.has(identity(element))), patch: plain };
 }
 
 function settleDirective(element: JsonObject): JsonObject {
@@ -89,6 +94,7 @@ function mergeObjects(
   patch: readonly unknown[],
   mergeKey: string,
   items: PatchSchema | undefined,
+  spend: Spend,
 ): readonly unknown[] {
   const merged = [...target];
   const identity = identityBy(mergeKey);
@@ -106,7 +112,7 @@ function mergeObjects(
     if (at === undefined) {
       places.set(id, merged.length);
       merged.push(settle(element));
-    } else merged[at] = mergeMap(merged[at], element, items);
+    } else merged[at] = mergeMap(merged[at], element, items, spend);
   }
   return merged;
 }
@@ -117,17 +123,23 @@ function mergeList(
   given: readonly unknown[],
   schema: PatchSchema,
   order: readonly unknown[] | undefined,
+  spend: Spend,
 ): unknown[] {
   const mergeKey = schema.mergeKey;
   const before: readonly unknown[] = Array.isArray(known) ? known : [];
+  spend(before.length * MERGE_STEPS);
   if (mergeKey === undefined) {
-    const merged = [...before, ...given.filter((element) => !before.includes(element))];
-    return orderElements([...new Set(merged)], order ?? given, before, identityBy(undefined));
+    return orderElements(
+      [...new Set([...before, ...given])],
+      order ?? given,
+      before,
+      identityBy(undefined),
+    );
   }
   const { target, patch } = listDirectives(before, given, mergeKey);
   // There is no old list to merge with. Validation later checks whether the elements are unique.
   if (!Array.isArray(known)) return patch.map(settle);
-  const merged = mergeObjects(target, patch, mergeKey, schema.items?.());
+  const merged = mergeObjects(target, patch, mergeKey, schema.items?.(), spend);
   return orderElements(merged, order ?? patch, before, identityBy(mergeKey));
 }
 
@@ -137,38 +149,45 @@ function mergeField(
   given: unknown,
   schema: PatchSchema | undefined,
   order: readonly unknown[] | undefined,
+  spend: Spend,
 ): unknown {
   if (given === null) return undefined;
   const strategies = schema?.strategies ?? [];
   if (isObject(given)) {
     if (strategies.includes('replace') && !strategies.includes('retainKeys')) return settle(given);
-    return mergeMap(before, given, schema);
+    return mergeMap(before, given, schema, spend);
   }
   if (Array.isArray(given) && schema !== undefined && strategies.includes('merge')) {
-    return mergeList(before, given, schema, order);
+    return mergeList(before, given, schema, order, spend);
   }
   return settle(given);
 }
 
 /** Applies the $deleteFromPrimitiveList directives, which come first. */
-function withoutDeleted(target: JsonObject, patch: JsonObject): Map<string, unknown> {
+function withoutDeleted(target: JsonObject, patch: JsonObject, spend: Spend): Map<string, unknown> {
   const result = new Map(Object.entries(target));
   for (const [key, value] of Object.entries(patch)) {
     if (!key.startsWith(DELETE_FROM)) continue;
     const field = key.slice(DELETE_FROM.length);
-    const dropped = listOf(value, key);
+    const dropped = new Set(listOf(value, key));
     const before = result.get(field);
     if (Array.isArray(before)) {
+      spend(before.length);
       result.set(
         field,
-        before.filter((element) => !dropped.includes(element)),
+        before.filter((element) => !dropped.has(element)),
       );
     }
   }
   return result;
 }
 
-function mergeMap(target: unknown, patch: JsonObject, schema: PatchSchema | undefined): JsonObject {
+function mergeMap(
+  target: unknown,
+  patch: JsonObject,
+  schema: PatchSchema | undefined,
+  spend: Spend,
+): JsonObject {
   const directive = patch[DIRECTIVE];
   if (directive === 'replace') return settle(patch) as JsonObject;
   if (directive === 'delete') return {};
@@ -176,7 +195,8 @@ function mergeMap(target: unknown, patch: JsonObject, schema: PatchSchema | unde
     throw badRequest(`invalid patch: unknown $patch ${JSON.stringify(directive)}`);
   }
   const before = isObject(target) ? target : {};
-  const result = withoutDeleted(retained(before, patch), patch);
+  spend(Object.keys(before).length);
+  const result = withoutDeleted(retained(before, patch), patch, spend);
   const orders = new Map<string, readonly unknown[]>();
   for (const [key, value] of Object.entries(patch)) {
     if (!key.startsWith(ORDER_OF)) continue;
@@ -191,7 +211,7 @@ function mergeMap(target: unknown, patch: JsonObject, schema: PatchSchema | unde
     if (!isGiven && !Array.isArray(result.get(key))) continue;
     // An order without elements only changes the order.
     const given = isGiven ? patch[key] : [];
-    const merged = mergeField(result.get(key), given, schema?.field(key), orders.get(key));
+    const merged = mergeField(result.get(key), given, schema?.field(key), orders.get(key), spend);
     if (merged === undefined) result.delete(key);
     else result.set(key, merged);
   }
@@ -205,5 +225,5 @@ export function strategicMerge(
   schema: PatchSchema | undefined,
 ): JsonObject {
   if (!isObject(patch)) throw badRequest('a strategic merge patch must be an object');
-  return mergeMap(target, patch, schema);
+  return mergeMap(target, patch, schema, createSpend());
 }

@@ -4,7 +4,9 @@
 
 import { Reader } from 'protobufjs/minimal.js';
 import { setOwnField } from '../../kinds/schema/own-field.ts';
-import { badRequest } from '../status.ts';
+import { badRequest, StatusError } from '../status.ts';
+import { checkJsonText, tooManyValues } from '../request/body-shape.ts';
+import type { Shape } from '../request/body-shape.ts';
 import type { JsonObject } from '../request/json-object.ts';
 import { DELIMITED, FIXED64, VARINT } from './backward-writer.ts';
 import { messageFields, messageOfKind, PROTOBUF_TYPE } from './messages.ts';
@@ -16,8 +18,30 @@ const MAGIC = Buffer.from('k8s\0');
 
 const UTF8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/** Decodes a protobuf body, with its apiVersion and kind. Throws 400. */
-export function decodeProtobuf(body: Uint8Array): JsonObject {
+/** Counts the items and fields that are decoded, and throws 413 when they are too many. */
+interface Counter {
+  readonly add: (values: number) => void;
+  /** Counts the values in JSON that a message embeds. */
+  readonly addJson: (text: string) => void;
+}
+
+function createCounter(limits: Shape | undefined): Counter {
+  let count = 0;
+  const add = (values: number): void => {
+    count += values;
+    if (limits !== undefined && count > limits.values)
+      throw tooManyValues('the body', limits.values);
+  };
+  return {
+    add,
+    addJson: (text) => {
+      if (limits !== undefined) add(checkJsonText(text, limits));
+    },
+  };
+}
+
+/** Decodes a protobuf body, with its apiVersion and kind. Throws 400, or 413 beyond the limits. */
+export function decodeProtobuf(body: Uint8Array, limits?: Shape): JsonObject {
   const bytes = Buffer.from(body.buffer, body.byteOffset, body.byteLength);
   if (!bytes.subarray(0, MAGIC.length).equals(MAGIC)) {
     throw badRequest(
@@ -41,7 +65,7 @@ export function decodeProtobuf(body: Uint8Array): JsonObject {
     );
   }
   const object = { apiVersion, kind };
-  wellFormed(() => readMessage(object, messageFields(message)!, raw));
+  wellFormed(() => readMessage(object, messageFields(message)!, raw, createCounter(limits)));
   return object;
 }
 
@@ -50,6 +74,7 @@ function wellFormed<T>(read: () => T): T {
   try {
     return read();
   } catch (error) {
+    if (error instanceof StatusError) throw error;
     throw badRequest(`the body is not valid protobuf: ${(error as Error).message}`);
   }
 }
@@ -99,11 +124,16 @@ export function eachField(
   }
 }
 
-function readMessage(target: JsonObject, fields: MessageFields, bytes: Uint8Array): void {
+function readMessage(
+  target: JsonObject,
+  fields: MessageFields,
+  bytes: Uint8Array,
+  counter: Counter,
+): void {
   eachField(bytes, (reader, number, wireType) => {
     const field = fields.get(number);
     if (field === undefined) return false;
-    readField(target, field, reader, wireType);
+    readField(target, field, reader, wireType, counter);
     return true;
   });
 }
@@ -113,52 +143,74 @@ function readField(
   field: MessageField,
   reader: Reader,
   wireType: number,
+  counter: Counter,
 ): void {
   const { name, type, shape } = field;
   if (name === undefined) {
-    readMessage(target, messageFields(type)!, delimited(field, reader, wireType));
+    readMessage(target, messageFields(type)!, delimited(field, reader, wireType), counter);
     return;
   }
   if (shape === 'map') {
-    readEntry((target[name] ??= {}) as JsonObject, field, delimited(field, reader, wireType));
+    readEntry(
+      (target[name] ??= {}) as JsonObject,
+      field,
+      delimited(field, reader, wireType),
+      counter,
+    );
     return;
   }
   if (shape === 'list') {
-    readItems((target[name] ??= []) as unknown[], field, reader, wireType);
+    readItems((target[name] ??= []) as unknown[], field, reader, wireType, counter);
     return;
   }
   const fields = messageFields(type);
   if (fields !== undefined && otherShape(type) === undefined) {
     // A message may be sent in several parts, which are merged.
     const inner = (target[name] ??= {}) as JsonObject;
-    readMessage(inner, fields, delimited(field, reader, wireType));
+    counter.add(1);
+    readMessage(inner, fields, delimited(field, reader, wireType), counter);
     return;
   }
-  const value = readValue(field, reader, wireType);
+  const value = readValue(field, reader, wireType, counter);
   const isZero = value === '' || value === 0 || value === false;
-  if (value === undefined || (field.omitsZero && isZero)) delete target[name];
-  else target[name] = value;
+  if (value === undefined || (field.omitsZero && isZero)) {
+    // Go sends every field, also those that JSON leaves out.
+    counter.add(-1);
+    delete target[name];
+  } else target[name] = value;
 }
 
-function readItems(items: unknown[], field: MessageField, reader: Reader, wireType: number): void {
+function readItems(
+  items: unknown[],
+  field: MessageField,
+  reader: Reader,
+  wireType: number,
+  counter: Counter,
+): void {
   const isPacked = wireType === DELIMITED && VARINTS.has(field.type);
   if (!isPacked) {
-    items.push(readValue(field, reader, wireType) ?? null);
+    items.push(readValue(field, reader, wireType, counter) ?? null);
     return;
   }
   const packed = Reader.create(reader.bytes());
-  while (packed.pos < packed.len) items.push(readValue(field, packed, VARINT));
+  while (packed.pos < packed.len) items.push(readValue(field, packed, VARINT, counter));
 }
 
-function readEntry(target: JsonObject, field: MessageField, bytes: Uint8Array): void {
+function readEntry(
+  target: JsonObject,
+  field: MessageField,
+  bytes: Uint8Array,
+  counter: Counter,
+): void {
   let key = '';
   let value: unknown;
   eachField(bytes, (reader, number, wireType) => {
     if (number === 1) key = UTF8.decode(delimited(field, reader, wireType));
-    else if (number === 2) value = readValue(field, reader, wireType);
+    else if (number === 2) value = readValue(field, reader, wireType, counter);
     else return false;
     return true;
   });
+  if (value === undefined) counter.add(1);
   value ??= field.type === 'string' || field.type === 'bytes' ? '' : null;
   setOwnField(target, key, value);
 }
@@ -166,7 +218,13 @@ function readEntry(target: JsonObject, field: MessageField, bytes: Uint8Array): 
 const VARINTS: ReadonlySet<string> = new Set(['int32', 'int64', 'bool']);
 
 /** Decodes a value; undefined for one that would be null in JSON. */
-function readValue(field: MessageField, reader: Reader, wireType: number): unknown {
+function readValue(
+  field: MessageField,
+  reader: Reader,
+  wireType: number,
+  counter: Counter,
+): unknown {
+  counter.add(1);
   const { type } = field;
   if (VARINTS.has(type)) {
     expect(field, wireType, VARINT);
@@ -181,9 +239,9 @@ function readValue(field: MessageField, reader: Reader, wireType: number): unkno
   if (type === 'string') return UTF8.decode(bytes);
   if (type === 'bytes') return Buffer.from(bytes).toString('base64');
   const fields = messageFields(type);
-  if (fields === undefined) return readSpecial(type, bytes);
+  if (fields === undefined) return readSpecial(type, bytes, counter.addJson);
   const inner: JsonObject = {};
-  readMessage(inner, fields, bytes);
+  readMessage(inner, fields, bytes, counter);
   return otherShape(type)?.fromFields(inner) ?? inner;
 }
 

@@ -11,7 +11,11 @@ const FIRST_SECOND = -62_167_219_200;
 const UTF8 = new TextDecoder('utf-8', { fatal: true });
 
 /** Decodes a value; undefined when it was not set. Throws for invalid bytes. */
-export function readSpecial(type: string, bytes: Uint8Array): unknown {
+export function readSpecial(
+  type: string,
+  bytes: Uint8Array,
+  onJson: (text: string) => void,
+): unknown {
   switch (type) {
     case 'time':
       return bytes.length === 0 ? undefined : timeOf(bytes, false);
@@ -24,7 +28,7 @@ export function readSpecial(type: string, bytes: Uint8Array): unknown {
     case 'strings':
       return fieldsOf(bytes).flatMap(([number, value]) => (number === 1 ? [textOf(value)] : []));
     default:
-      return rawJson(bytes);
+      return rawJson(bytes, onJson);
   }
 }
 
@@ -75,9 +79,10 @@ function intOrString(bytes: Uint8Array): number | string {
   return numberOf(fields.get(2)) | 0;
 }
 
-function rawJson(bytes: Uint8Array): unknown {
+function rawJson(bytes: Uint8Array, beforeParsing: (text: string) => void): unknown {
   const raw = new Map(fieldsOf(bytes)).get(1);
   const words = raw === undefined ? '' : textOf(raw);
+  beforeParsing(words);
   return words === '' ? undefined : (JSON.parse(words) as unknown);
 }
 

@@ -8,6 +8,9 @@ import { selectorText } from '../request/parameters.ts';
 import { badRequest } from '../status.ts';
 import type { Matches } from '../watch/watch-events.ts';
 
+/** Each is checked for every object of a list, and for every event of every watch. */
+const REQUIREMENTS_LIMIT = 256;
+
 export interface Selection {
   readonly matches: Matches;
   /** Whether all objects of the kind in the namespace are selected. */
@@ -22,6 +25,9 @@ export function selectionOf({ request, route, definition }: Exchange): Selection
   if (!labels.ok) throw badRequest(labels.error.message);
   const fields = parseFieldSelector(definition, selectorText(request.query, 'fieldSelector'));
   if (!fields.ok) throw badRequest(fields.error.message);
+  if (labels.value.length + fields.value.length > REQUIREMENTS_LIMIT) {
+    throw badRequest(`the selectors have more than ${REQUIREMENTS_LIMIT} requirements together`);
+  }
   const byName = route.name;
   const selectsAll = labels.value.length === 0 && fields.value.length === 0 && byName === '';
   const matches = (object: KubernetesObject): boolean =>

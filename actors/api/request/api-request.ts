@@ -3,7 +3,7 @@
 import type { PortDialer } from '../streams/port-forward.ts';
 import type { Readable } from 'node:stream';
 import type { ServiceTls } from '../../objects/services/service-client.ts';
-import { writeYaml } from '../../../runtime/index.ts';
+import { writeYaml, yamlPieces } from '../../../runtime/index.ts';
 import type { Requester } from '../../kinds/kind-definition.ts';
 import { decodeProtobuf } from '../protobuf/decode.ts';
 import type { Status } from '../status.ts';
@@ -99,7 +99,7 @@ export type ApiResponse =
   /** Bytes that are made while they are sent, such as a list in protobuf. */
   | {
       readonly type: 'pieces';
-      readonly status: 200;
+      readonly status: number;
       readonly headers: Headers;
       readonly pieces: Iterable<Uint8Array>;
     }
@@ -150,16 +150,16 @@ type ListResponse = Extract<ApiResponse, { type: 'list' }>;
 
 /** The text of a list, in pieces. */
 export function listPieces(list: ListResponse): Generator<string> {
-  if (list.isYaml === true) return yamlPieces(list);
+  if (list.isYaml === true) return yamlListPieces(list);
   return list.pretty === true ? prettyPieces(list) : plainPieces(list);
 }
 
-function* yamlPieces({ head, field, texts }: ListResponse): Generator<string> {
+function* yamlListPieces({ head, field, texts }: ListResponse): Generator<string> {
   yield `${writeYaml(head)}${field}:`;
   let end = ' []\n';
   for (const text of texts) {
     if (end !== '') yield '\n';
-    yield writeYaml([JSON.parse(text)]);
+    yield* yamlPieces([JSON.parse(text)]);
     end = '';
   }
   yield end;

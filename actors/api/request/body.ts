@@ -1,16 +1,15 @@
 // Decodes a request body into a plain object.
 
-import { decodeText, readYaml } from '../../../runtime/index.ts';
+import { decodeText, readJson, readYamlContent } from '../../../runtime/index.ts';
 import type { JsonObject } from './json-object.ts';
 import { decodeProtobuf } from '../protobuf/decode.ts';
 import { PROTOBUF_TYPE } from '../protobuf/messages.ts';
 import { badRequest, tooLarge, unsupportedMediaType } from '../status.ts';
+import { checkJsonText, checkShape, SHAPE_LIMITS, tooManyValues } from './body-shape.ts';
+import type { Shape } from './body-shape.ts';
 
 /** The largest body in bytes, as in Kubernetes. */
 export const BODY_LIMIT_BYTES = 3 * 1024 * 1024;
-
-/** The deepest nesting; objects of the API are less deep. */
-const DEPTH_LIMIT = 64;
 
 /** True for a JSON object, but not for null or an array. */
 export const isObject = (value: unknown): value is JsonObject =>
@@ -27,7 +26,9 @@ export function textOf(body: Uint8Array): string {
   return text.value;
 }
 
-function parseJson(words: string): unknown {
+function parseJson(words: string, limits: Shape): unknown {
+  // Each value takes two characters at least, so a short text is harmless.
+  if (words.length > 2 * limits.keys) checkJsonText(words, limits);
   try {
     return JSON.parse(words);
   } catch (error) {
@@ -35,19 +36,31 @@ function parseJson(words: string): unknown {
   }
 }
 
-function parseYaml(words: string): unknown {
-  const documents = readYaml(words);
-  if (!documents.ok) throw badRequest(`the body is not valid YAML: ${documents.error.message}`);
-  const { length } = documents.value;
-  if (length !== 1) throw badRequest(`the body holds ${length} YAML documents; send one at a time`);
-  return documents.value[0];
+const repetitions = new WeakMap<Uint8Array, readonly string[]>();
+
+/** The repeated keys of a body that was decoded as YAML. Undefined if it was JSON, which is YAML too. */
+export const repeatedYamlKeys = (body: Uint8Array): readonly string[] | undefined =>
+  repetitions.get(body);
+
+function yamlDocuments(body: Uint8Array, limits: Shape): readonly unknown[] {
+  const words = textOf(body);
+  if (/^\s*[{[]/.test(words)) checkJsonText(words, limits);
+  const json = readJson(words);
+  if (json !== undefined) return json;
+  const content = readYamlContent(words, limits.values);
+  if (!content.ok) {
+    if (content.error.code === 'too-large') throw tooManyValues('the body', limits.values);
+    throw badRequest(`the body is not valid YAML: ${content.error.message}`);
+  }
+  repetitions.set(body, content.value.repeatedKeys);
+  return content.value.documents;
 }
 
-function checkDepth(value: unknown, depth: number): void {
-  if (typeof value !== 'object' || value === null) return;
-  if (depth >= DEPTH_LIMIT)
-    throw badRequest(`the body is nested more than ${DEPTH_LIMIT} levels deep`);
-  for (const child of Object.values(value)) checkDepth(child, depth + 1);
+function parseYaml(body: Uint8Array, limits: Shape): unknown {
+  const documents = yamlDocuments(body, limits);
+  const { length } = documents;
+  if (length !== 1) throw badRequest(`the body holds ${length} YAML documents; send one at a time`);
+  return documents[0];
 }
 
 const JSON_TYPES: ReadonlySet<string> = new Set(['', 'application/json', 'text/json']);
@@ -59,32 +72,38 @@ export const isYaml = (contentType: string | undefined): boolean =>
 
 const ACCEPTED_TYPES = ['application/json', 'application/yaml', PROTOBUF_TYPE].join(', ');
 
+function parse(body: Uint8Array, contentType: string | undefined, limits: Shape): unknown {
+  const mediaType = mediaTypeOf(contentType);
+  if (mediaType === PROTOBUF_TYPE) return decodeProtobuf(body, limits);
+  if (isYaml(contentType)) return parseYaml(body, limits);
+  if (JSON_TYPES.has(mediaType)) return parseJson(textOf(body), limits);
+  throw unsupportedMediaType(
+    `the body of the request was in an unknown format - accepted media types include: ${ACCEPTED_TYPES}`,
+  );
+}
+
 /** Decodes any JSON or YAML value, or a protobuf object. Throws 400, 413 or 415. */
-export function decodeValue(body: Uint8Array, contentType: string | undefined): unknown {
+export function decodeValue(
+  body: Uint8Array,
+  contentType: string | undefined,
+  limits = SHAPE_LIMITS,
+): unknown {
   if (body.length > BODY_LIMIT_BYTES) {
     throw tooLarge(`the body has ${body.length} bytes; ${BODY_LIMIT_BYTES} are allowed`);
   }
-  const mediaType = mediaTypeOf(contentType);
-  if (mediaType === PROTOBUF_TYPE) {
-    const object = decodeProtobuf(body);
-    checkDepth(object, 0);
-    return object;
-  }
-  if (!isYaml(contentType) && !JSON_TYPES.has(mediaType)) {
-    throw unsupportedMediaType(
-      `the body of the request was in an unknown format - accepted media types include: ${ACCEPTED_TYPES}`,
-    );
-  }
-  const words = textOf(body);
-  const value = isYaml(contentType) ? parseYaml(words) : parseJson(words);
-  checkDepth(value, 0);
+  const value = parse(body, contentType, limits);
+  checkShape(value, 'the body', limits);
   return value;
 }
 
 /** Decodes a body that must be an object. Throws 400 for anything else. */
-export function decodeObject(body: Uint8Array, contentType: string | undefined): JsonObject {
+export function decodeObject(
+  body: Uint8Array,
+  contentType: string | undefined,
+  limits = SHAPE_LIMITS,
+): JsonObject {
   if (body.length === 0) throw badRequest('the request needs a body: send an object as JSON');
-  const value = decodeValue(body, contentType);
+  const value = decodeValue(body, contentType, limits);
   if (!isObject(value)) throw badRequest('the body must be an object');
   return value;
 }

@@ -5,7 +5,7 @@ const TOLD_LIMIT = 100;
 
 interface Level {
   readonly isArray: boolean;
-  readonly keys: Set<string>;
+  keys: Set<string> | undefined;
   /** The key or index of the current value. */
   at: string;
   index: number;
@@ -20,22 +20,36 @@ const join = (path: string, level: Level): string => {
 
 /** The index after the closing quote of the string that begins at `start`. */
 export function endOfString(text: string, start: number): number {
-  let at = start + 1;
-  while (at < text.length && text[at] !== '"') at += text[at] === '\\' ? 2 : 1;
-  return at + 1;
+  for (let at = text.indexOf('"', start + 1); at >= 0; at = text.indexOf('"', at + 1)) {
+    let backslashes = 0;
+    while (text[at - 1 - backslashes] === '\\') backslashes++;
+    if (backslashes % 2 === 0) return at + 1;
+  }
+  return text.length + 1;
 }
 
-/** Calls `visit` for each key, in the order of the text, which must be valid JSON. `pathOf` tells where the key is. */
+/** The most characters in all paths that one visit builds; each repeats the keys above it. */
+const PATHS_LENGTH_LIMIT = 8 * 1024 * 1024;
+
+/**
+ * Calls `visit` for each key, in the order of the text, which must be valid JSON. `pathOf` tells where the key is.
+ * Stops early when it has been asked for too many paths.
+ */
 function visitKeys(text: string, visit: (isRepeated: boolean, pathOf: () => string) => void): void {
   const levels: Level[] = [];
-  const pathOf = (): string => levels.reduce(join, '');
-  for (let at = 0; at < text.length;) {
+  let built = 0;
+  const pathOf = (): string => {
+    const path = levels.reduce(join, '');
+    built += path.length;
+    return path;
+  };
+  for (let at = 0; at < text.length && built < PATHS_LENGTH_LIMIT;) {
     const character = text[at]!;
     const level = levels.at(-1);
     if (character === '{' || character === '[') {
       levels.push({
         isArray: character === '[',
-        keys: new Set(),
+        keys: undefined,
         at: '',
         index: 0,
         awaitsKey: true,
@@ -48,7 +62,9 @@ function visitKeys(text: string, visit: (isRepeated: boolean, pathOf: () => stri
       const end = endOfString(text, at);
       if (level?.isArray === false && level.awaitsKey) {
         level.awaitsKey = false;
-        level.at = JSON.parse(text.slice(at, end)) as string;
+        const key = text.slice(at + 1, end - 1);
+        level.at = key.includes('\\') ? (JSON.parse(`"${key}"`) as string) : key;
+        level.keys ??= new Set();
         visit(level.keys.has(level.at), pathOf);
         level.keys.add(level.at);
       }
@@ -78,9 +94,10 @@ export function strictFaults(text: string, unknownFields: readonly string[]): re
   const unknown = new Set(unknownFields);
   const found = new Set<string>();
   visitKeys(text, (isRepeated, pathOf) => {
+    if (found.size >= TOLD_LIMIT || (!isRepeated && unknown.size === 0)) return;
     const path = pathOf();
     if (unknown.has(path)) found.add(`unknown field ${JSON.stringify(path)}`);
     else if (isRepeated) found.add(duplicateField(path));
   });
-  return [...found].slice(0, TOLD_LIMIT);
+  return [...found];
 }

@@ -1,11 +1,19 @@
-// Limits the number of open watches per peer and per user.
+// Limits the open watches of a peer, and shares them between tenants: none may hold more than are still free.
 
+import { tenantOf } from '../flow/tenant.ts';
 import { tooManyRequests } from '../status.ts';
 
 /** The most watches on one peer. */
 const WATCHES_LIMIT = 10_000;
-/** The most watches of one user, so that others can have some, too. */
-const WATCHES_OF_USER_LIMIT = 5_000;
+/** How many tenants are named in a report. */
+const LARGEST_COUNT = 3;
+
+export interface WatchUse {
+  readonly open: number;
+  readonly limit: number;
+  /** The tenants with the most watches, the largest first. */
+  readonly largest: { readonly tenant: string; readonly watches: number }[];
+}
 
 export interface WatchCount {
   /** Throws 429 when this user can have no further watch. */
@@ -13,36 +21,47 @@ export interface WatchCount {
   /** Counts a watch. Returns a function that removes it from the count, which may be called twice. */
   readonly enter: (user: string) => () => void;
   readonly open: () => number;
+  readonly use: () => WatchUse;
 }
 
-export function createWatchCount(
-  limits = { all: WATCHES_LIMIT, ofUser: WATCHES_OF_USER_LIMIT },
-): WatchCount {
-  const byUser = new Map<string, number>();
+export function createWatchCount(limit = WATCHES_LIMIT): WatchCount {
+  const byTenant = new Map<string, number>();
   let open = 0;
   return {
     check: (user) => {
-      if (open >= limits.all) {
-        throw tooManyRequests(`this peer serves ${limits.all} watches already: ask another peer`);
+      if (open >= limit) {
+        throw tooManyRequests(`this peer serves ${limit} watches already: ask another peer`);
       }
-      if ((byUser.get(user) ?? 0) >= limits.ofUser) {
-        const words = `${JSON.stringify(user)} has ${limits.ofUser} watches at this peer already`;
-        throw tooManyRequests(`${words}: end some, or ask another peer`);
-      }
+      const tenant = tenantOf(user);
+      const held = byTenant.get(tenant) ?? 0;
+      if (held < limit - open) return;
+      throw tooManyRequests(
+        `${tenant} has ${held} watches at this peer already, the limit being half of what others leave of ${limit}: ` +
+          'end some, or ask another peer',
+      );
     },
     enter: (user) => {
+      const tenant = tenantOf(user);
       open++;
-      byUser.set(user, (byUser.get(user) ?? 0) + 1);
+      byTenant.set(tenant, (byTenant.get(tenant) ?? 0) + 1);
       let isCounted = true;
       return () => {
         if (!isCounted) return;
         isCounted = false;
         open--;
-        const left = byUser.get(user)! - 1;
-        if (left === 0) byUser.delete(user);
-        else byUser.set(user, left);
+        const left = byTenant.get(tenant)! - 1;
+        if (left === 0) byTenant.delete(tenant);
+        else byTenant.set(tenant, left);
       };
     },
     open: () => open,
+    use: () => {
+      const all = [...byTenant].map(([tenant, watches]) => ({
+        tenant: tenant.slice(0, 256),
+        watches,
+      }));
+      const largest = all.sort((one, other) => other.watches - one.watches).slice(0, LARGEST_COUNT);
+      return { open, limit, largest };
+    },
   };
 }

@@ -32,6 +32,8 @@ import { checkDuplicateFields } from './strict-fields.ts';
 import { prepareChanged, prepareNew, updateOf, writtenOf } from './preparation.ts';
 import { checkDecidedFrom, checkNames, namesRevision, withNames } from './update.ts';
 import { checkWriteOptions, isForced, writerOf } from './writer.ts';
+import { limitsOf } from './write-limits.ts';
+import { checkShape, PATCHED_DEPTH_LIMIT } from '../request/body-shape.ts';
 
 /** The manager of all fields from before the first server-side apply. */
 const BEFORE_FIRST_APPLY = 'before-first-apply';
@@ -99,6 +101,7 @@ export function applied(
   const { definition } = exchange;
   const { object, managers } = outcomeOf(exchange, wanted, old, written);
   const whole = wholeOf(exchange, object, old, written);
+  checkShape(whole, 'the patched object', limitsOf(exchange), PATCHED_DEPTH_LIMIT);
   const part = written === '' || written === 'scale' ? 'object' : written;
   const next = prepareChanged(exchange, withNames(exchange, whole), old, part);
   return withManagers(definition, next, managers, old);
@@ -178,7 +181,8 @@ export async function applyServerSide(
       `${plural} are applied as ${stored}, in which they are stored: ${apiVersionOf(definition.names)} has no server-side apply`,
     );
   }
-  const body = readAppliedBody(request);
+  const body = readAppliedBody(request, limitsOf(exchange));
+  await exchange.pause?.();
   checkDuplicateFields(exchange);
   const { names, schema } = definition;
   const applicable = { apiVersion: apiVersionOf(names), kind: names.kind, schema };

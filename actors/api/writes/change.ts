@@ -216,6 +216,7 @@ export async function change(
   let caughtUp: number | undefined;
   const untilMs = askingEnd(exchange);
   for (let attempt = 0; attempt < ATTEMPTS_LIMIT; attempt++) {
+    await exchange.pause?.();
     const found = await look(exchange, caughtUp);
     const [old = found] = isRemoval ? [] : await inAskedVersion(exchange, [found]);
     let next: KubernetesObject;
@@ -236,6 +237,7 @@ export async function change(
       caughtUp = await catchUp(exchange);
       continue;
     }
+    await exchange.pause?.();
     if (unchanged(exchange, old, next) && !isFinished(exchange.definition.id, next)) {
       if (caughtUp !== undefined) return { object: old, removed: false };
       caughtUp = await catchUp(exchange);

@@ -38,6 +38,7 @@ export async function commit(
   also: Also = NOTHING_ELSE,
 ): Promise<number | undefined> {
   const { gateway, route, user } = exchange;
+  await exchange.pause?.();
   const behalf = { type: 'user', user, deed: deedOf(exchange) } as const;
   const compare = [
     ...also.compare,
@@ -49,6 +50,7 @@ export async function commit(
   ];
   const written = gateway.objects.write(writes, { ...also, compare }, behalf);
   const outcome = await withDeadline(exchange, written);
+  await exchange.pause?.();
   if (outcome.ok) {
     const { revision } = outcome.value;
     const [first] = writes;

@@ -263,7 +263,9 @@ export async function create(exchange: Exchange): Promise<ApiResponse> {
   const { request } = exchange;
   checkWriteOptions(exchange, false);
   const body = placed(exchange, decodeObject(request.body, request.headers['content-type']));
+  await exchange.pause?.();
   checkDuplicateFields(exchange);
+  await exchange.pause?.();
   const metadata = body['metadata'] as JsonObject;
   // Clients try out copies of objects that they have read, and Kubernetes lets them.
   if (namesRevision(metadata) && !dryRunOf(exchange)) {

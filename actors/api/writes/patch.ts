@@ -16,6 +16,7 @@ import { checkDuplicateFields } from './strict-fields.ts';
 import { prepareChanged, updateOf, writtenOf } from './preparation.ts';
 import { checkDecidedFrom, checkNames, withNames } from './update.ts';
 import { checkWriteOptions } from './writer.ts';
+import { limitsOf } from './write-limits.ts';
 
 /** Answers a patch, and applies it again to the newest state when another write was faster. */
 export async function patch(
@@ -23,7 +24,12 @@ export async function patch(
   part: Exclude<Part, 'finalize'>,
 ): Promise<ApiResponse> {
   if (isApplyPatch(exchange.request)) return applyServerSide(exchange, part);
-  const patchOf = parsePatch(exchange.request, patchTypesOf(exchange.definition.id));
+  const patchOf = parsePatch(
+    exchange.request,
+    patchTypesOf(exchange.definition.id),
+    limitsOf(exchange),
+  );
+  await exchange.pause?.();
   checkWriteOptions(exchange, false);
   checkDuplicateFields(exchange);
   const { definition, request } = exchange;

@@ -21,7 +21,7 @@ import { checkEscalation } from '../authorization/escalation.ts';
 import { refuseForSigner } from '../authorization/signer-rights.ts';
 import { claimWarnings } from '../../objects/zones/claim-zones.ts';
 import type { Exchange } from '../exchange.ts';
-import { namesOf } from '../exchange.ts';
+import { addWarnings, namesOf } from '../exchange.ts';
 import type { JsonObject } from '../request/json-object.ts';
 import { isObject } from '../request/body.ts';
 import { copyWarnings } from '../patch/apply/last-applied.ts';
@@ -52,7 +52,7 @@ const TOLD_PATCH_LENGTH = 1_024;
 
 /** The 422 error for a patch with an invalid result, as in Kubernetes. */
 export function invalidPatch({ request }: Exchange, why: string): StatusError {
-  const text = Buffer.from(request.body).toString().slice(0, TOLD_PATCH_LENGTH);
+  const text = Buffer.from(request.body.subarray(0, TOLD_PATCH_LENGTH)).toString();
   const message = `Invalid value: ${JSON.stringify(text)}: ${why}`;
   const nameless = { group: '', plural: '', kind: '' };
   return invalid(nameless, '', [{ reason: 'FieldValueInvalid', message, field: 'patch' }]);
@@ -61,7 +61,7 @@ export function invalidPatch({ request }: Exchange, why: string): StatusError {
 /** The prepared object, after collecting its warnings; throws its errors. */
 function settled(exchange: Exchange, name: string, prepared: Prepared<KindId>): KubernetesObject {
   if (prepared.ok) {
-    exchange.warnings.push(...prepared.warnings);
+    addWarnings(exchange, prepared.warnings);
     return prepared.object;
   }
   if (prepared.reason === 'invalid') {
@@ -69,7 +69,7 @@ function settled(exchange: Exchange, name: string, prepared: Prepared<KindId>): 
     if (exchange.isDraft === true && object !== undefined) return object;
     const warnings = object && excuses(exchange, object, errors);
     if (warnings === undefined) throw invalid(namesOf(exchange), name, errors.map(toCause));
-    exchange.warnings.push(...warnings);
+    addWarnings(exchange, warnings);
     return object!;
   }
   if (exchange.route.verb === 'patch') throw invalidPatch(exchange, prepared.message);
@@ -107,7 +107,7 @@ export function prepareNew(exchange: Exchange, body: JsonObject): KubernetesObje
   const metadata = body['metadata'];
   const given = isObject(metadata) ? (metadata['name'] ?? metadata['generateName']) : '';
   const name = typeof given === 'string' ? given : '';
-  exchange.warnings.push(...copyWarnings(body));
+  addWarnings(exchange, copyWarnings(body));
   const creation = {
     nowMs: gateway.clock.wallMs(),
     uid: randomUuid(gateway.random),
@@ -169,25 +169,23 @@ export const updateOf = (part: Part): Seen => ({
 });
 
 /** Tells the user what is deprecated, probably a mistake, or without effect. */
-function warn(
-  { definition, warnings, gateway }: Exchange,
-  object: KubernetesObject,
-  old?: KubernetesObject,
-): void {
+function warn(exchange: Exchange, object: KubernetesObject, old?: KubernetesObject): void {
+  const { definition, gateway } = exchange;
   const { id: kind } = definition;
   if (isCustom(kind)) {
-    warnings.push(...finalizerWarnings(object.metadata ?? {}, old?.metadata));
+    addWarnings(exchange, finalizerWarnings(object.metadata ?? {}, old?.metadata));
     return;
   }
   const [written, before] = [object, old] as readonly ObjectTypes[KindName][];
-  warnings.push(...warningsOf(kind, written!, before));
+  addWarnings(exchange, warningsOf(kind, written!, before));
   // After a change of labels or of the status, the user has already seen what has no effect.
   const { generation } = object.metadata ?? {};
   const isSame = generation !== undefined && generation === old?.metadata?.generation;
-  if (!isSame) warnings.push(...claimWarnings(gateway.objects.view, gateway.store.view, object));
+  if (!isSame)
+    addWarnings(exchange, claimWarnings(gateway.objects.view, gateway.store.view, object));
   // Hardly anybody changes pods by hand.
   if (!isSame && (old === undefined || kind !== 'Pod'))
-    warnings.push(...idleFieldsOf(kind, object));
+    addWarnings(exchange, idleFieldsOf(kind, object));
 }
 
 /** Parsing drops empty maps. But only a RuntimeClass may set an overhead, and admission must refuse even an empty one. */
@@ -239,7 +237,7 @@ function checkChanged(
   checkOnlyDefault(exchange, next);
   if (part === 'object') warn(exchange, next, old);
   if (part === 'status' && !isCustom(id)) {
-    exchange.warnings.push(...statusWarningsOf(id, next as ObjectTypes[KindName]));
+    addWarnings(exchange, statusWarningsOf(id, next as ObjectTypes[KindName]));
   }
   checkSigner(exchange, next, old, part);
 }

@@ -6,13 +6,21 @@ import { readObject, unknownField } from '../../kinds/object-reading.ts';
 import type { Exchange } from '../exchange.ts';
 import { PROTOBUF_TYPE } from '../protobuf/messages.ts';
 import { isApplyPatch } from '../patch/apply-patch.ts';
-import { decodeObject, isObject, isYaml, mediaTypeOf, textOf } from '../request/body.ts';
+import {
+  decodeObject,
+  isObject,
+  isYaml,
+  mediaTypeOf,
+  repeatedYamlKeys,
+  textOf,
+} from '../request/body.ts';
 import { duplicateField, duplicateFields, strictFaults } from '../request/duplicate-fields.ts';
 import { fieldValidation } from '../request/parameters.ts';
 import { roundedNumbers } from '../request/rounded-numbers.ts';
 import type { StatusError } from '../status.ts';
 import { badRequest } from '../status.ts';
 import { invalidPatch } from './preparation.ts';
+import { limitsOf } from './write-limits.ts';
 
 /** The heading of the Go library that Kubernetes reads YAML with. */
 const YAML_ERRORS = 'yaml: unmarshal errors:';
@@ -35,8 +43,8 @@ function unknownFields({ definition }: Exchange, body: unknown, other: Other): r
 }
 
 /** YAML contains JSON, which needs no YAML parser as long as nothing is wrong with it. */
-const repetitionsIn = (text: string): readonly string[] =>
-  /^\s*[{[]/.test(text) && duplicateFields(text).length === 0 ? [] : repeatedKeys(text);
+const repetitionsIn = (body: Uint8Array, text: string): readonly string[] =>
+  repeatedYamlKeys(body) ?? (duplicateFields(text).length === 0 ? [] : repeatedKeys(text));
 
 const OPERATION_FIELDS: ReadonlySet<string> = new Set(['op', 'path', 'from', 'value']);
 
@@ -64,7 +72,7 @@ function unreadable(
 }
 
 function checkYaml(exchange: Exchange, text: string, isStrict: boolean, other: Other): void {
-  const lines = repetitionsIn(text);
+  const lines = repetitionsIn(exchange.request.body, text);
   if (lines.length === 0) return;
   if (!isStrict) {
     exchange.warnings.push(...lines);
@@ -75,7 +83,7 @@ function checkYaml(exchange: Exchange, text: string, isStrict: boolean, other: O
   if (route.verb === 'patch') {
     throw badRequest(`error strict decoding YAML: error converting YAML to JSON: ${told}`);
   }
-  const body = decodeObject(request.body, request.headers['content-type']);
+  const body = decodeObject(request.body, request.headers['content-type'], limitsOf(exchange));
   const unknown = unknownFields(exchange, body, other).toSorted().map(unknownField);
   throw unreadable(exchange, [told, ...unknown], other);
 }
@@ -94,8 +102,10 @@ function checkPatch(exchange: Exchange, text: string, isStrict: boolean, other: 
 }
 
 function checkJson(exchange: Exchange, text: string, isStrict: boolean, other: Other): void {
-  if (duplicateFields(text).length === 0) return;
-  const faults = strictFaults(text, unknownFields(exchange, JSON.parse(text), other));
+  const duplicates = duplicateFields(text);
+  if (duplicates.length === 0) return;
+  const inOrder = strictFaults(text, unknownFields(exchange, JSON.parse(text), other));
+  const faults = inOrder.length > 0 ? inOrder : duplicates.map(duplicateField);
   if (isStrict) throw unreadable(exchange, faults, other);
   exchange.warnings.push(...faults);
 }

@@ -14,6 +14,7 @@ import type { Part } from './preparation.ts';
 import { checkDuplicateFields } from './strict-fields.ts';
 import { checkReadable, prepareChanged, updateOf, writtenOf } from './preparation.ts';
 import { checkWriteOptions } from './writer.ts';
+import { limitsOf } from './write-limits.ts';
 
 /** Whether a write names the version that it is based on. As in Kubernetes, 0 stands for any. */
 export const namesRevision = ({ resourceVersion }: JsonObject): boolean =>
@@ -82,7 +83,8 @@ function checkMayReplaceAny(exchange: Exchange, body: JsonObject): void {
 export async function update(exchange: Exchange, part: Part): Promise<ApiResponse> {
   const { request, definition } = exchange;
   checkWriteOptions(exchange, false);
-  const body = decodeObject(request.body, request.headers['content-type']);
+  const body = decodeObject(request.body, request.headers['content-type'], limitsOf(exchange));
+  await exchange.pause?.();
   checkDuplicateFields(exchange);
   checkNames(exchange, body);
   const named = withNames(exchange, body);

@@ -28,11 +28,11 @@ function dateIn({ nanos }: Timestamp, zone: string): Date {
   return local;
 }
 
-/** By time zone. There are some 600, so this stays small. */
+/** By time zone in lower case, since any case is accepted. There are some 600, so this stays small. */
 const formats = new Map<string, Intl.DateTimeFormat>();
 
 function formatOf(timeZone: string): Intl.DateTimeFormat {
-  const known = formats.get(timeZone);
+  const known = formats.get(timeZone.toLowerCase());
   if (known !== undefined) return known;
   try {
     const number = 'numeric';
@@ -46,7 +46,7 @@ function formatOf(timeZone: string): Intl.DateTimeFormat {
       minute: number,
       second: number,
     });
-    formats.set(timeZone, format);
+    formats.set(timeZone.toLowerCase(), format);
     return format;
   } catch {
     throw new ExpressionError(`unknown time zone ${timeZone}`);

@@ -2,13 +2,13 @@
 
 import type { ObjectSchema } from '../kind-definition.ts';
 import type { KubernetesObject } from '../kinds.ts';
-import { invalid } from '../rules/field-errors.ts';
+import { invalid, invalidWithout } from '../rules/field-errors.ts';
 import type { FieldError, FieldErrorReason } from '../rules/field-errors.ts';
 import { embeddedErrors } from './embedded-resources.ts';
 import { pruned } from './object-pruning.ts';
 import { compileRules, ruleErrors } from './object-rules.ts';
 import type { RuleTree } from './object-rules.ts';
-import { fillDefaults } from './schema-defaults.ts';
+import { DEFAULTS_LIMIT, fillDefaults } from './schema-defaults.ts';
 import { withoutWords } from './structural-schema.ts';
 import { uniquenessErrors } from './unique-items.ts';
 import { schemaErrors } from './value-checks.ts';
@@ -45,6 +45,14 @@ const NOT_ALL_CHECKED = invalid(
   'some validation rules were not checked because the object was invalid; correct the existing errors to complete validation',
 );
 
+const TOO_MANY_DEFAULTS = invalidWithout(
+  '<nil>',
+  `the defaults of the schema add more than ${DEFAULTS_LIMIT} characters to the object`,
+);
+
+/** Objects that did not get all of their defaults. */
+const overfilled = new WeakSet<object>();
+
 export function compileSchema({ schema }: VersionSchema): CustomSchema {
   const root = withoutWords(schema?.openAPIV3Schema ?? {});
   let compiled: { readonly tree: RuleTree | undefined } | undefined;
@@ -52,8 +60,11 @@ export function compileSchema({ schema }: VersionSchema): CustomSchema {
   return {
     read: (given) => pruned(root, given),
     structure: () => root,
-    setDefaults: (object) => fillDefaults(object, root),
+    setDefaults: (object) => {
+      if (!fillDefaults(object, root)) overfilled.add(object);
+    },
     problems: (next, old) => {
+      if (overfilled.has(next)) return [TOO_MANY_DEFAULTS];
       const wasUnique = old === undefined || uniquenessErrors(root, old).length === 0;
       const errors = [
         ...schemaErrors(root, next, old),

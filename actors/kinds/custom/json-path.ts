@@ -69,8 +69,12 @@ function filterStep(text: string): Step | undefined {
 const STEP =
   /\.?\[\s*(?:'((?:[^'\\]|\\.)*)'|"((?:[^"\\]|\\.)*)"|(\*)|(-?\d+)|(-?\d*):(-?\d*)|\?\(((?:"[^"]*"|'[^']*'|[^"')])*)\))\s*\]|\.(\*)|\.?((?:[^.[\]\\]|\\.)+)|\./gsy;
 
-/** Undefined for a path that is not understood. */
+/** The patterns above may take quadratic time. */
+const LENGTH_LIMIT = 2_048;
+
+/** Undefined for a path that is not understood, or too long. */
 export function parseJsonPath(text: string): JsonPath | undefined {
+  if (text.length > LENGTH_LIMIT) return undefined;
   const steps: Step[] = [];
   let end = 0;
   for (const found of text.matchAll(STEP)) {

@@ -7,11 +7,15 @@ import { checkAgainstSchema } from '../schema/schema-validation.ts';
 import type { SchemaVerdict } from '../schema/schema-validation.ts';
 import { isResource, schemaOfField } from './structural-schema.ts';
 import type { StructuralSchema } from './structural-schema.ts';
+import { cloneJson } from '../values/canonical-json.ts';
 
 interface Walk {
   readonly unknownFields: string[];
   readonly malformed: FieldError[];
 }
+
+/** The most unknown and malformed fields that are reported. */
+const ERRORS_LIMIT = 100;
 
 const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
@@ -61,7 +65,7 @@ function copyFields(
     }
     const field = schema && schemaOfField(schema, name);
     if (field === undefined && !keepsUnknown) walk.unknownFields.push(at);
-    else if (field === undefined) setOwnField(copy, name, structuredClone(inner));
+    else if (field === undefined) setOwnField(copy, name, cloneJson(inner));
     else if (!isDropped(inner, field)) {
       setOwnField(copy, name, copyValue(walk, inner, field, at, false));
     }
@@ -78,7 +82,7 @@ function copyValue(
   isKept: boolean,
 ): unknown {
   if (typeof value !== 'object' || value === null) return value;
-  if (schema === undefined && isKept) return structuredClone(value);
+  if (schema === undefined && isKept) return cloneJson(value);
   const keeps = isKept || schema?.['x-kubernetes-preserve-unknown-fields'] === true;
   if (Array.isArray(value)) {
     return value.map((item, i) => copyValue(walk, item, schema?.items, `${path}[${i}]`, keeps));
@@ -101,5 +105,10 @@ export function pruned(schema: StructuralSchema, given: unknown): SchemaVerdict 
   const keeps = schema['x-kubernetes-preserve-unknown-fields'] === true;
   const value = isObject(given) ? copyFields(walk, given, schema, '', keeps, true) : {};
   const { unknownFields, malformed } = walk;
-  return { value, unknownFields: unknownFields.toSorted(), malformed, missing: [] };
+  return {
+    value,
+    unknownFields: unknownFields.slice(0, ERRORS_LIMIT).toSorted(),
+    malformed: malformed.slice(0, ERRORS_LIMIT),
+    missing: [],
+  };
 }

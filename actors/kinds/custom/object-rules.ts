@@ -19,6 +19,8 @@ import type { StructuralSchema } from './structural-schema.ts';
 /** What one rule may cost when it runs, and all rules of one object. */
 export const CALL_COST_LIMIT = 1_000_000;
 export const OBJECT_COST_LIMIT = 10_000_000;
+/** No further rules run after so many errors. */
+const ERRORS_LIMIT = 100;
 /** Longer messages of rules are dropped. */
 const MESSAGE_LIMIT_BYTES = 5 * 1024;
 
@@ -192,7 +194,7 @@ function runRule(
 }
 
 function runTree(run: Run, tree: RuleTree, value: unknown, before: Before, path: string): void {
-  if (value === null || value === undefined) return;
+  if (value === null || value === undefined || run.errors.length >= ERRORS_LIMIT) return;
   const { rules, schema } = tree;
   for (const rule of rules) runRule(run, rule, schema.type ?? '', value, before, path);
   if (Array.isArray(value)) {

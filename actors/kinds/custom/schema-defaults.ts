@@ -8,28 +8,64 @@ import { schemaOfField } from './structural-schema.ts';
 const needsDefault = (value: unknown, schema: StructuralSchema | undefined): boolean =>
   value === null && schema !== undefined && schema.nullable !== true;
 
-/** Changes the value. Defaults are filled in too: `spec: {}` brings the defaults of the fields of `spec`. */
-export function fillDefaults(value: unknown, schema: StructuralSchema | undefined): void {
-  if (schema === undefined || typeof value !== 'object' || value === null) return;
-  if (Array.isArray(value)) {
-    const { items } = schema;
-    for (const [i, item] of value.entries()) {
-      if (needsDefault(item, items)) value[i] = structuredClone(items!.default ?? null);
-      fillDefaults(value[i], items);
+/** The most characters of JSON that defaults add to one object. A larger object could not be stored. */
+export const DEFAULTS_LIMIT = 1.5 * 1024 * 1024;
+
+interface Default {
+  readonly name: string;
+  readonly field: StructuralSchema;
+}
+
+const defaultsBySchema = new WeakMap<StructuralSchema, readonly Default[]>();
+
+/** The fields that have a default. */
+function defaultsOf(schema: StructuralSchema): readonly Default[] {
+  if (!defaultsBySchema.has(schema)) {
+    const fields = Object.entries(schema.properties ?? {}).map(([name, field]) => ({
+      name,
+      field,
+    }));
+    defaultsBySchema.set(
+      schema,
+      fields.filter(({ field }) => (field.default ?? null) !== null),
+    );
+  }
+  return defaultsBySchema.get(schema)!;
+}
+
+/**
+ * Changes the value. Defaults are filled in too: `spec: {}` brings the defaults of the fields of `spec`. False if that
+ * was stopped at the limit.
+ */
+export function fillDefaults(root: unknown, rootSchema: StructuralSchema | undefined): boolean {
+  let added = 0;
+  const defaultOf = (schema: StructuralSchema, name = ''): unknown => {
+    const text = JSON.stringify(schema.default ?? null);
+    added += name.length + text.length;
+    return JSON.parse(text);
+  };
+  const fill = (value: unknown, schema: StructuralSchema | undefined): void => {
+    if (schema === undefined || typeof value !== 'object' || value === null) return;
+    if (added > DEFAULTS_LIMIT) return;
+    if (Array.isArray(value)) {
+      const { items } = schema;
+      for (let i = 0; i < value.length && added <= DEFAULTS_LIMIT; i++) {
+        if (needsDefault(value[i], items)) value[i] = defaultOf(items!);
+        fill(value[i], items);
+      }
+      return;
     }
-    return;
-  }
-  const object = value as Record<string, unknown>;
-  for (const [name, field] of Object.entries(schema.properties ?? {})) {
-    if ((field.default ?? null) === null) continue;
-    if (!Object.hasOwn(object, name) || needsDefault(object[name], field)) {
-      setOwnField(object, name, structuredClone(field.default));
+    const object = value as Record<string, unknown>;
+    for (const { name, field } of defaultsOf(schema)) {
+      if (!Object.hasOwn(object, name)) setOwnField(object, name, defaultOf(field, name));
     }
-  }
-  for (const [name, inner] of Object.entries(object)) {
-    const field = schemaOfField(schema, name);
-    if (needsDefault(inner, field))
-      setOwnField(object, name, structuredClone(field!.default ?? null));
-    fillDefaults(object[name], field);
-  }
+    for (const name of Object.keys(object)) {
+      if (added > DEFAULTS_LIMIT) return;
+      const field = schemaOfField(schema, name);
+      if (needsDefault(object[name], field)) setOwnField(object, name, defaultOf(field!));
+      fill(object[name], field);
+    }
+  };
+  fill(root, rootSchema);
+  return added <= DEFAULTS_LIMIT;
 }

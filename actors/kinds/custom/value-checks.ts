@@ -21,6 +21,22 @@ interface Verdict {
 
 type Judge = (schema: StructuralSchema) => Verdict;
 
+/** No further items and fields of a value are judged after so many errors. */
+const ERRORS_LIMIT = 100;
+
+/** The most pairs of a value and a schema for one object. With `anyOf` and the like, a value has several. */
+const STEPS_LIMIT = 1_000_000;
+/** So many characters of a text that is checked count as one step. */
+const STEP_LENGTH = 64;
+
+interface Work {
+  steps: number;
+  /** Whether parts that an update leaves as they were are passed over. Their errors never count. */
+  readonly skipsUnchanged: boolean;
+}
+
+class TooManySteps extends Error {}
+
 const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
@@ -143,10 +159,19 @@ function sizeErrors(
   return most !== undefined && size > most ? [tooMany(about(path), size, most)] : [];
 }
 
-const merged = (...verdicts: readonly Verdict[]): Verdict => ({
-  errors: verdicts.flatMap(({ errors }) => errors),
-  matches: verdicts.reduce((all, { matches }) => all + matches, 0),
-});
+const merged = (...verdicts: readonly Verdict[]): Verdict => mergedOver(verdicts, (one) => one);
+
+/** The verdict on all parts, or on those before the limit of errors. */
+function mergedOver<T>(parts: readonly T[], judge: (part: T, index: number) => Verdict): Verdict {
+  const errors: FieldError[] = [];
+  let matches = 0;
+  for (let i = 0; i < parts.length && errors.length < ERRORS_LIMIT; i++) {
+    const verdict = judge(parts[i]!, i);
+    matches += verdict.matches;
+    errors.push(...verdict.errors);
+  }
+  return { errors, matches };
+}
 
 const verdictOf = (errors: readonly FieldError[]): Verdict => ({
   errors,
@@ -206,13 +231,14 @@ function listVerdicts(
   list: readonly unknown[],
   path: string,
   earlier: Earlier | undefined,
+  work: Work,
 ): readonly Verdict[] {
   const { items, minItems, maxItems } = schema;
   const before = earlierItems(earlier);
   return [
     ...(items === undefined
       ? []
-      : list.map((item, i) => judged(items, item, `${path}[${i}]`, before(item)))),
+      : [mergedOver(list, (item, i) => judged(items, item, `${path}[${i}]`, before(item), work))]),
     verdictOf(sizeErrors(path, list.length, 'items', minItems, maxItems)),
   ];
 }
@@ -222,26 +248,28 @@ function fieldVerdicts(
   object: Readonly<Record<string, unknown>>,
   path: string,
   earlier: Earlier | undefined,
+  work: Work,
 ): readonly Verdict[] {
   const { properties = {}, additionalProperties, minProperties, maxProperties } = schema;
   const names = Object.keys(object);
-  const verdicts = [
-    verdictOf(sizeErrors(path, names.length, 'properties', minProperties, maxProperties)),
-  ];
-  for (const name of names) {
+  const ofFields = mergedOver(names, (name) => {
     const field = Object.hasOwn(properties, name) ? properties[name] : additionalProperties;
-    if (typeof field !== 'object') continue;
+    if (typeof field !== 'object') return { errors: [], matches: 0 };
     const at = path === '' ? name : `${path}.${name}`;
-    verdicts.push(judged(field, object[name], at, earlierField(earlier, name)));
-  }
+    return judged(field, object[name], at, earlierField(earlier, name), work);
+  });
+  work.steps += (names.length + (schema.required?.length ?? 0)) / STEP_LENGTH;
   const missing = (schema.required ?? []).filter((name) => !Object.hasOwn(object, name));
-  const errors = missing.map((name) => required(path === '' ? name : `${path}.${name}`));
-  return [...verdicts, verdictOf(errors)];
+  const errors = missing
+    .slice(0, ERRORS_LIMIT)
+    .map((name) => required(path === '' ? name : `${path}.${name}`));
+  const size = sizeErrors(path, names.length, 'properties', minProperties, maxProperties);
+  return [verdictOf(size), ofFields, verdictOf(errors)];
 }
 
 /** Whether the value is among those that are allowed. */
 const isAmong = (values: readonly unknown[], value: unknown): boolean =>
-  values.some((one) => one === value || sameJson(one, value));
+  typeof value === 'object' ? values.some((one) => sameJson(one, value)) : values.includes(value);
 
 function enumErrors(schema: StructuralSchema, value: unknown, path: string): readonly FieldError[] {
   const { enum: values = [] } = schema;
@@ -255,20 +283,44 @@ function judged(
   value: unknown,
   path: string,
   earlier: Earlier | undefined,
+  work: Work,
 ): Verdict {
+  if (work.skipsUnchanged && earlier !== undefined && isUnchanged(earlier, value))
+    return verdictOf([]);
+  const length = typeof value === 'string' ? value.length : 0;
+  work.steps += 1 + (length + (schema.enum?.length ?? 0)) / STEP_LENGTH;
+  if (work.steps > STEPS_LIMIT) throw new TooManySteps();
   const type = typeError(schema, value, path);
   const verdicts = [verdictOf(type === undefined ? [] : [type])];
   if (value !== null) {
-    verdicts.push(...combined(schema, (part) => judged(part, value, path, earlier), path));
+    verdicts.push(...combined(schema, (part) => judged(part, value, path, earlier, work), path));
   }
   if (typeof value === 'string') verdicts.push(verdictOf(textErrors(schema, value, path)));
   if (typeof value === 'number') verdicts.push(verdictOf(numberErrors(schema, value, path)));
-  if (Array.isArray(value)) verdicts.push(...listVerdicts(schema, value, path, earlier));
+  if (Array.isArray(value)) verdicts.push(...listVerdicts(schema, value, path, earlier, work));
   verdicts.push(verdictOf(enumErrors(schema, value, path)));
-  if (isObject(value)) verdicts.push(...fieldVerdicts(schema, value, path, earlier));
+  if (isObject(value)) verdicts.push(...fieldVerdicts(schema, value, path, earlier, work));
   const verdict = merged(...verdicts);
   const isOld = verdict.errors.length > 0 && earlier !== undefined && isUnchanged(earlier, value);
   return isOld ? { errors: [], matches: verdict.matches } : verdict;
+}
+
+function limitedErrors(
+  schema: StructuralSchema,
+  value: unknown,
+  earlier: Earlier | undefined,
+  skipsUnchanged = false,
+): readonly FieldError[] {
+  try {
+    return judged(schema, value, '', earlier, { steps: 0, skipsUnchanged }).errors;
+  } catch (error) {
+    if (!(error instanceof TooManySteps)) throw error;
+    // A stored object stays writable, whatever it costs.
+    if (earlier !== undefined && !skipsUnchanged)
+      return limitedErrors(schema, value, earlier, true);
+    const message = `Too many: checking the object against its schema takes more than ${STEPS_LIMIT} steps`;
+    return [{ path: NO_PATH, reason: 'FieldValueTooMany', message }];
+  }
 }
 
 /**
@@ -282,7 +334,7 @@ export const schemaErrors = (
   base = '',
 ): readonly FieldError[] => {
   const before = earlier === undefined ? undefined : { value: earlier, schema };
-  const { errors } = judged(schema, value, '', before);
+  const errors = limitedErrors(schema, value, before);
   if (base === '') return errors;
   return errors.map((error) => ({
     ...error,

@@ -17,8 +17,10 @@ import { seenDevice } from './seen-device.ts';
  * thread judges a selector for each device.
  */
 export const SELECTOR_COST_LIMIT = 100_000;
-/** How many compiled selectors are remembered. */
-const COMPILED_LIMIT = 500;
+/** The memory of the cached selectors, and estimates for one selector and for each of its characters. */
+const COMPILED_LIMIT_BYTES = 16 * 1024 * 1024;
+const SELECTOR_BYTES = 4_096;
+const CHARACTER_BYTES = 200;
 /** A device has at most so many attributes, with domains, names and values of limited length. */
 const FIELDS_LIMIT = 32;
 const TEXT_LIMIT = 64;
@@ -74,13 +76,19 @@ function compile(text: string): CompiledSelector | SelectorProblem {
   };
 }
 
-const compiled = createBoundedCache<CompiledSelector | SelectorProblem>(COMPILED_LIMIT);
+const compiled = createBoundedCache<{
+  readonly selector: CompiledSelector | SelectorProblem;
+  readonly bytes: number;
+}>(COMPILED_LIMIT_BYTES, ({ bytes }) => bytes);
 
 /** Compiles an expression of at most 10 KiB, or says why it is refused. */
 export function compileSelector(expression: string): CompiledSelector | SelectorProblem {
   const known = compiled.get(expression);
-  if (known !== undefined) return known;
+  if (known !== undefined) return known.selector;
   const fresh = compile(expression);
-  compiled.set(expression, fresh);
+  compiled.set(expression, {
+    selector: fresh,
+    bytes: SELECTOR_BYTES + expression.length * CHARACTER_BYTES,
+  });
   return fresh;
 }

@@ -22,77 +22,116 @@ export interface FieldError {
   readonly message: string;
 }
 
-export const invalid = (path: string, value: unknown, detail: string): FieldError => ({
-  path,
-  reason: 'FieldValueInvalid',
-  value,
-  message: `Invalid value: ${show(value)}: ${detail}`,
-});
+/** The most errors that the rules of a built-in kind may find in one object. Each takes memory. */
+const FOUND_LIMIT = 10_000;
+/** How many of them are reported then. */
+const REPORTED_COUNT = 100;
+
+class TooManyErrors extends Error {}
+
+/** The errors made during the current call of `withErrorLimit`, which is synchronous. */
+let made: FieldError[] | undefined;
+
+function counted(error: FieldError): FieldError {
+  if (made !== undefined && made.push(error) > FOUND_LIMIT) throw new TooManyErrors();
+  return error;
+}
+
+/** Runs a validation, but ends it at the limit, and then returns its first errors and one that says so. */
+export function withErrorLimit(validate: () => readonly FieldError[]): readonly FieldError[] {
+  const outer = made;
+  const errors: FieldError[] = (made = []);
+  try {
+    return validate();
+  } catch (error) {
+    if (!(error instanceof TooManyErrors)) throw error;
+    const message = `Too many: validation was stopped after ${FOUND_LIMIT} errors`;
+    return [
+      ...errors.slice(0, REPORTED_COUNT),
+      { path: '<nil>', reason: 'FieldValueTooMany', message },
+    ];
+  } finally {
+    made = outer;
+  }
+}
+
+export const invalid = (path: string, value: unknown, detail: string): FieldError =>
+  counted({
+    path,
+    reason: 'FieldValueInvalid',
+    value,
+    message: `Invalid value: ${show(value)}: ${detail}`,
+  });
 
 /** For a value that would say too much. */
-export const invalidWithout = (path: string, detail: string): FieldError => ({
-  path,
-  reason: 'FieldValueInvalid',
-  message: `Invalid value: ${detail}`,
-});
+export const invalidWithout = (path: string, detail: string): FieldError =>
+  counted({
+    path,
+    reason: 'FieldValueInvalid',
+    message: `Invalid value: ${detail}`,
+  });
 
-export const wrongType = (path: string, value: unknown, wanted: string): FieldError => ({
-  path,
-  reason: 'FieldValueTypeInvalid',
-  value,
-  message: `Invalid value: ${show(value)}: must be of type ${wanted}`,
-});
+export const wrongType = (path: string, value: unknown, wanted: string): FieldError =>
+  counted({
+    path,
+    reason: 'FieldValueTypeInvalid',
+    value,
+    message: `Invalid value: ${show(value)}: must be of type ${wanted}`,
+  });
 
-export const required = (path: string, detail = ''): FieldError => ({
-  path,
-  reason: 'FieldValueRequired',
-  message: detail === '' ? 'Required value' : `Required value: ${detail}`,
-});
+export const required = (path: string, detail = ''): FieldError =>
+  counted({
+    path,
+    reason: 'FieldValueRequired',
+    message: detail === '' ? 'Required value' : `Required value: ${detail}`,
+  });
 
-export const forbidden = (path: string, detail: string): FieldError => ({
-  path,
-  reason: 'FieldValueForbidden',
-  message: `Forbidden: ${detail}`,
-});
+export const forbidden = (path: string, detail: string): FieldError =>
+  counted({
+    path,
+    reason: 'FieldValueForbidden',
+    message: `Forbidden: ${detail}`,
+  });
 
-export const duplicate = (path: string, value: unknown): FieldError => ({
-  path,
-  reason: 'FieldValueDuplicate',
-  value,
-  message: `Duplicate value: ${show(value)}`,
-});
+export const duplicate = (path: string, value: unknown): FieldError =>
+  counted({
+    path,
+    reason: 'FieldValueDuplicate',
+    value,
+    message: `Duplicate value: ${show(value)}`,
+  });
 
-export const notFound = (path: string, value: unknown): FieldError => ({
-  path,
-  reason: 'FieldValueNotFound',
-  value,
-  message: `Not found: ${show(value)}`,
-});
+export const notFound = (path: string, value: unknown): FieldError =>
+  counted({
+    path,
+    reason: 'FieldValueNotFound',
+    value,
+    message: `Not found: ${show(value)}`,
+  });
 
-export const tooLong = (path: string, limit: number): FieldError => ({
-  path,
-  reason: 'FieldValueTooLong',
-  message: `Too long: may not be more than ${limit} bytes`,
-});
+export const tooLong = (path: string, limit: number): FieldError =>
+  counted({
+    path,
+    reason: 'FieldValueTooLong',
+    message: `Too long: may not be more than ${limit} bytes`,
+  });
 
-export const tooMany = (path: string, found: number, limit: number): FieldError => ({
-  path,
-  reason: 'FieldValueTooMany',
-  value: found,
-  message: `Too many: ${found}: must have at most ${limit} ${limit === 1 ? 'item' : 'items'}`,
-});
+export const tooMany = (path: string, found: number, limit: number): FieldError =>
+  counted({
+    path,
+    reason: 'FieldValueTooMany',
+    value: found,
+    message: `Too many: ${found}: must have at most ${limit} ${limit === 1 ? 'item' : 'items'}`,
+  });
 
 /** Lists the supported values in their given order. */
-export const notAmong = (
-  path: string,
-  value: unknown,
-  supported: readonly string[],
-): FieldError => ({
-  path,
-  reason: 'FieldValueNotSupported',
-  value,
-  message: `Unsupported value: ${show(value)}: supported values: ${supported.map((one) => JSON.stringify(one)).join(', ')}`,
-});
+export const notAmong = (path: string, value: unknown, supported: readonly string[]): FieldError =>
+  counted({
+    path,
+    reason: 'FieldValueNotSupported',
+    value,
+    message: `Unsupported value: ${show(value)}: supported values: ${supported.map((one) => JSON.stringify(one)).join(', ')}`,
+  });
 
 export const notSupported = (
   path: string,
@@ -103,9 +142,9 @@ export const notSupported = (
 /** Path and message together, such as `spec.replicas: Invalid value: -1: must be …`. */
 export const formatFieldError = ({ path, message }: FieldError): string => `${path}: ${message}`;
 
-/** Joins errors as Kubernetes does: a single one as it is, several in brackets. */
+/** Joins the first errors as Kubernetes does: a single one as it is, several in brackets. */
 export function formatFieldErrors(errors: readonly FieldError[]): string {
-  const texts = [...new Set(errors.map(formatFieldError))];
+  const texts = [...new Set(errors.slice(0, REPORTED_COUNT).map(formatFieldError))];
   return texts.length === 1 ? texts[0]! : `[${texts.join(', ')}]`;
 }
 
@@ -113,6 +152,7 @@ export function formatFieldErrors(errors: readonly FieldError[]): string {
 const SHOWN_CHARACTERS = 1_000;
 
 function show(value: unknown): string {
-  const text = JSON.stringify(value) ?? 'null';
+  const text =
+    JSON.stringify(typeof value === 'string' ? value.slice(0, SHOWN_CHARACTERS) : value) ?? 'null';
   return text.length > SHOWN_CHARACTERS ? `${text.slice(0, SHOWN_CHARACTERS)}…` : text;
 }

@@ -6,6 +6,8 @@ import { setOwnField } from './own-field.ts';
 import { canonicalAmount, canonicalQuantity, QUANTITY_PROBLEM } from '../values/quantity.ts';
 import { schemaFields } from './schema.ts';
 import type { SchemaField } from './schema.ts';
+import { memoized } from '../values/bounded-cache.ts';
+import { cloneJson } from '../values/canonical-json.ts';
 
 export interface SchemaVerdict {
   /** A copy without unknown fields and nulls, with quantities and times in their canonical form. */
@@ -27,6 +29,10 @@ interface Walk {
 /** The most errors that are reported for one object. */
 const ERRORS_LIMIT = 100;
 
+function report<T>(found: T[], make: () => T): void {
+  if (found.length < ERRORS_LIMIT) found.push(make());
+}
+
 /**
  * Checks a JSON value against a definition. As in Kubernetes, null means that a field is absent, an absent list is an
  * empty one, and a status may be incomplete.
@@ -34,12 +40,7 @@ const ERRORS_LIMIT = 100;
 export function checkAgainstSchema(definition: string, value: unknown): SchemaVerdict {
   const walk: Walk = { unknownFields: [], malformed: [], missing: [] };
   const copy = copyObject(walk, definition, value, '', true);
-  return {
-    value: copy ?? {},
-    unknownFields: walk.unknownFields.slice(0, ERRORS_LIMIT),
-    malformed: walk.malformed.slice(0, ERRORS_LIMIT),
-    missing: walk.missing.slice(0, ERRORS_LIMIT),
-  };
+  return { value: copy ?? {}, ...walk };
 }
 
 function copyObject(
@@ -50,15 +51,16 @@ function copyObject(
   complete: boolean,
 ): unknown {
   if (!isObject(value)) {
-    walk.malformed.push(wrongType(path, value, 'object'));
+    report(walk.malformed, () => wrongType(path, value, 'object'));
     return undefined;
   }
   const fields = schemaFields(definition)!;
   const copy: Record<string, unknown> = {};
-  for (const [name, inner] of Object.entries(value)) {
+  for (const name of Object.keys(value)) {
+    const inner = value[name];
     const at = join(path, name);
     const field = fields.get(name);
-    if (field === undefined) walk.unknownFields.push(at);
+    if (field === undefined) report(walk.unknownFields, () => at);
     else if (inner !== null) {
       const isStatus = path === '' && name === 'status';
       const read = copyField(walk, field, inner, at, complete && !isStatus);
@@ -78,6 +80,10 @@ const isEmpty = ({ shape, omitsZero }: SchemaField, value: unknown): boolean =>
     ? omitsZero && (value === false || value === 0 || value === '')
     : value !== undefined && Object.keys(value as object).length === 0;
 
+const requiredFields = memoized((definition) =>
+  [...schemaFields(definition)!].filter(([, field]) => field.required),
+);
+
 /** Reports a missing field and sets an empty value, so that the rules of the kind can continue. */
 function completeObject(
   walk: Walk,
@@ -85,11 +91,11 @@ function completeObject(
   copy: Record<string, unknown>,
   path: string,
 ): void {
-  for (const [name, { required: isRequired, shape, type }] of schemaFields(definition)!) {
-    if (!isRequired || Object.hasOwn(copy, name)) continue;
+  for (const [name, { shape, type }] of requiredFields(definition)) {
+    if (Object.hasOwn(copy, name)) continue;
     const empty = shape === 'list' ? [] : EMPTY_VALUES[type];
     // A missing number becomes 0, which could also be intended, so it is not reported.
-    if (empty === undefined || empty === '') walk.missing.push(required(join(path, name)));
+    if (empty === undefined || empty === '') report(walk.missing, () => required(join(path, name)));
     setOwn(copy, name, empty);
   }
 }
@@ -122,8 +128,8 @@ function copyField(
     case 'map': {
       if (!isObject(value)) break;
       const copy: Record<string, unknown> = {};
-      for (const [key, inner] of Object.entries(value)) {
-        const read = inner ?? emptyOf(field.type);
+      for (const key of Object.keys(value)) {
+        const read = value[key] ?? emptyOf(field.type);
         setOwn(copy, key, copyOne(walk, field, read, `${path}[${key}]`, complete));
       }
       return copy;
@@ -131,7 +137,7 @@ function copyField(
     default:
       return copyOne(walk, field, value, path, complete);
   }
-  walk.malformed.push(wrongType(path, value, field.shape === 'list' ? 'array' : 'object'));
+  report(walk.malformed, () => wrongType(path, value, field.shape === 'list' ? 'array' : 'object'));
   return undefined;
 }
 
@@ -143,14 +149,14 @@ function copyOne(
   complete: boolean,
 ): unknown {
   if (schemaFields(type) !== undefined) return copyObject(walk, type, value, path, complete);
-  if (type === 'any') return structuredClone(value);
+  if (type === 'any') return cloneJson(value);
   if (type === 'schema-or-boolean') {
     return typeof value === 'boolean' ? value : copyObject(walk, SCHEMA, value, path, complete);
   }
   if (type === 'quantity') return copyQuantity(walk, value, path, shape === 'map');
   if (type === 'bytes') return copyBytes(walk, value, path);
   if (!isScalar(type, value)) {
-    walk.malformed.push(wrongType(path, value, SCALAR_NAMES[type] ?? type));
+    report(walk.malformed, () => wrongType(path, value, SCALAR_NAMES[type] ?? type));
     return undefined;
   }
   if (type === 'time') return canonicalTime(value as string, 0);
@@ -213,11 +219,11 @@ function copyQuantity(
 ): string | undefined {
   const text = typeof value === 'number' ? String(value) : value;
   if (typeof text !== 'string') {
-    walk.malformed.push(wrongType(path, value, 'quantity'));
+    report(walk.malformed, () => wrongType(path, value, 'quantity'));
     return undefined;
   }
   const canonical = (isAmount ? canonicalAmount : canonicalQuantity)(text.trim());
-  if (canonical === undefined) walk.malformed.push(invalid(path, value, QUANTITY_PROBLEM));
+  if (canonical === undefined) report(walk.malformed, () => invalid(path, value, QUANTITY_PROBLEM));
   return canonical;
 }
 
@@ -228,7 +234,7 @@ function copyBytes(walk: Walk, value: unknown, path: string): string | undefined
     return text;
   }
   const message = 'Invalid value: illegal base64 data';
-  walk.malformed.push({ path, reason: 'FieldValueInvalid', message });
+  report(walk.malformed, (): FieldError => ({ path, reason: 'FieldValueInvalid', message }));
   return undefined;
 }
 

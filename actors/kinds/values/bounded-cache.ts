@@ -64,8 +64,10 @@ export function memoized<V>(answer: (text: string) => V): (text: string) => V {
     if (text.length > TEXT_LENGTH) return answer(text);
     const remembered = known.get(text);
     if (remembered !== undefined) return remembered;
-    const found = answer(text);
-    known.set(text, found);
+    // A substring would keep the whole text alive that it was cut from, such as a body of 3 MiB.
+    const copy = structuredClone(text);
+    const found = answer(copy);
+    known.set(copy, found);
     return found;
   };
 }

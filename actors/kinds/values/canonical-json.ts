@@ -1,5 +1,7 @@
 // JSON with sorted keys, so that equal values have equal text.
 
+import { setOwnField } from '../schema/own-field.ts';
+
 /** Two values have the same text exactly when they are equal; undefined members are ignored. */
 export function canonicalJson(value: unknown): string {
   return JSON.stringify(value, (_key, member: unknown) => {
@@ -25,4 +27,14 @@ export function sameJson(a: unknown, b: unknown): boolean {
     Object.keys(one).every((key) => sameJson(one[key], other[key])) &&
     Object.keys(other).every((key) => other[key] === undefined || one[key] !== undefined)
   );
+}
+
+/** A deep copy of a JSON value. It shares strings, and is several times faster than `structuredClone`. */
+export function cloneJson<T>(value: T): T {
+  if (typeof value !== 'object' || value === null) return value;
+  if (Array.isArray(value)) return value.map(cloneJson) as T;
+  const fields = value as Readonly<Record<string, unknown>>;
+  const copy: Record<string, unknown> = {};
+  for (const name of Object.keys(fields)) setOwnField(copy, name, cloneJson(fields[name]));
+  return copy as T;
 }

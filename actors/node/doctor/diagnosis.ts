@@ -27,6 +27,7 @@ import { silenceCheck } from './checks/silence-check.ts';
 import { singleWriterCheck } from './checks/single-writer-check.ts';
 import { versionCheck } from './checks/version-check.ts';
 import { heldVolumeCheck, lostClaimCheck, volumeCheck } from './checks/volume-check.ts';
+import { watchCheck } from './checks/watch-check.ts';
 import { webhookCheck } from './checks/webhook-check.ts';
 import { zoneCheck } from './checks/zone-check.ts';
 import type { Examination } from './examination.ts';
@@ -59,6 +60,7 @@ const checks: readonly Check[] = [
   singleWriterCheck,
   copiesCheck,
   webhookCheck,
+  watchCheck,
   apiServiceCheck,
   certificateCheck,
   backupCheck,

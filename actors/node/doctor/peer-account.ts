@@ -14,6 +14,8 @@ const TOLD_LIMIT = 64;
 /** A link that is younger than this says nothing about datagrams yet. */
 const SETTLED_MS = 15_000;
 
+const TENANT_LENGTH = 256;
+
 const text = (length: number) => z.string().max(length);
 const count = z.number().int().nonnegative();
 
@@ -50,6 +52,14 @@ const accountSchema = z.object({
   slowDisk: z.object({ hangingMs: count, recent: count, longestMs: count }).optional(),
   /** What is wrong with webhooks and other servers of users. */
   extensions: extensionSchema.optional(),
+  /** The open watches of its API, and the namespaces and users that hold the most. */
+  watches: z
+    .object({
+      open: count,
+      limit: count,
+      largest: z.array(z.object({ tenant: text(TENANT_LENGTH), watches: count })).max(TOLD_LIMIT),
+    })
+    .optional(),
 });
 
 export type PeerAccount = z.infer<typeof accountSchema>;
@@ -67,6 +77,7 @@ export interface AccountSource {
   readonly store?: Pick<Store, 'status'>;
   readonly survey?: SurveyMachine;
   readonly extensions?: Pick<ExtensionMemory, 'tell'>;
+  readonly watches?: () => PeerAccount['watches'];
 }
 
 const isHere = (member: Member | undefined): boolean =>
@@ -77,7 +88,7 @@ const isCrooked = ({ path, reason }: LinkReport): boolean =>
   path === 'relayed' || (path === 'none' && reason !== undefined);
 
 export function accountOf(
-  { name, version, mesh, store, extensions: memory }: AccountSource,
+  { name, version, mesh, store, extensions: memory, watches }: AccountSource,
   wallMs: number,
   monotonicMs: number,
   machine?: MachineSurvey,
@@ -114,5 +125,6 @@ export function accountOf(
     ...(machine !== undefined && { machine }),
     ...(slowDisk !== undefined && { slowDisk }),
     ...(extensions !== undefined && { extensions }),
+    ...(watches !== undefined && { watches: watches() }),
   };
 }

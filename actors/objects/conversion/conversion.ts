@@ -16,8 +16,8 @@ import { readReview, reviewOf } from './conversion-review.ts';
 const TIMEOUT_MS = 30_000;
 /** The size of one question: an answer of the same size is far below what servers may send. */
 const QUESTION_LENGTH = 1024 * 1024;
-/** How many converted objects are kept. */
-const CONVERTED_LIMIT = 5_000;
+/** The size of the converted objects that are cached, in characters of JSON. */
+const CONVERTED_LENGTH_LIMIT = 16 * 1024 * 1024;
 
 export interface ConverterQuestion {
   readonly id: string;
@@ -66,7 +66,10 @@ export function createConversion(
   random: Random,
   hear: HearConverter = () => undefined,
 ): Convert {
-  const converted = createBoundedCache<KubernetesObject>(CONVERTED_LIMIT);
+  const converted = createBoundedCache<{
+    readonly object: KubernetesObject;
+    readonly length: number;
+  }>(CONVERTED_LENGTH_LIMIT, ({ length }) => length);
 
   const askFor = async (
     kind: ServedKind,
@@ -107,7 +110,7 @@ export function createConversion(
     const results = objects.map((object) => {
       if (!needsConverter(kind, object)) return object;
       const mark = markOf(object);
-      return mark === undefined ? undefined : converted.get(mark);
+      return mark === undefined ? undefined : converted.get(mark)?.object;
     });
     const open = results.flatMap((result, at) => (result === undefined ? [at] : []));
     let next = 0;
@@ -122,7 +125,8 @@ export function createConversion(
         const at = open[next++]!;
         results[at] = object;
         const mark = markOf(objects[at]!);
-        if (mark !== undefined) converted.set(mark, object);
+        if (mark !== undefined)
+          converted.set(mark, { object, length: JSON.stringify(object).length });
       }
     }
     return ok(results.map((result) => result!));

@@ -23,7 +23,7 @@ const READ_HERE = new Set([
   '%YAML 1.2\n---\na: yes',
   '&: v',
   '&x: v',
-  '%a: v',
+  'a: |\n  x\n\t',
   '- 	a\n- z',
   '-	a',
   '- a\n-	b',

@@ -8,6 +8,7 @@ import { checkAgainstSchema } from '../../../kinds/schema/schema-validation.ts';
 import { badRequest } from '../../status.ts';
 import { fieldTypeOf } from './field-type.ts';
 import { listProblem } from './object-fields.ts';
+import type { Shape } from '../../request/body-shape.ts';
 
 /** What the applied configuration must match. */
 export interface Applicable {
@@ -17,8 +18,8 @@ export interface Applicable {
 }
 
 /** Parses YAML, which includes JSON. Throws 400 or 413. */
-export const readAppliedBody = ({ body }: ApiRequest): JsonObject =>
-  decodeObject(body, 'application/yaml');
+export const readAppliedBody = ({ body }: ApiRequest, limits?: Shape): JsonObject =>
+  decodeObject(body, 'application/yaml', limits);
 
 const textOf = (value: unknown): string =>
   typeof value === 'string' ? value : value === undefined ? '' : JSON.stringify(value);

@@ -1,7 +1,7 @@
 // The conflict errors of server-side apply, in Kubernetes' words.
 
 import { StatusError } from '../../status.ts';
-import { pathsOf, pathText } from './field-set.ts';
+import { pathsOf, pathText, sizeOf } from './field-set.ts';
 import type { Manager } from './managers.ts';
 import type { Conflict } from './tracking.ts';
 
@@ -14,14 +14,18 @@ function describe({ name, operation, apiVersion, subresource }: Manager): string
   return `${JSON.stringify(name)}${below}${using}`;
 }
 
-/** The 409 error with every conflicting field and its manager. */
+/** The 409 error with the conflicting fields and their managers. */
 export function applyConflict(conflicts: readonly Conflict[]): StatusError {
+  const count = conflicts.reduce((sum, { fields }) => sum + sizeOf(fields), 0);
+  let left = CAUSES_LIMIT;
   const told = conflicts
-    .map(({ manager, fields }) => ({
-      by: describe(manager),
-      paths: pathsOf(fields).map(pathText),
-    }))
-    .sort((left, right) => (left.by < right.by ? -1 : 1));
+    .map(({ manager, fields }) => ({ by: describe(manager), fields }))
+    .sort((one, other) => (one.by < other.by ? -1 : 1))
+    .flatMap(({ by, fields }) => {
+      const paths = pathsOf(fields, left).map(pathText);
+      left -= paths.length;
+      return paths.length === 0 ? [] : [{ by, paths }];
+    });
   const causes = told.flatMap(({ by, paths }) =>
     paths.map((field) => ({
       reason: 'FieldManagerConflict',
@@ -35,8 +39,8 @@ export function applyConflict(conflicts: readonly Conflict[]): StatusError {
   ]);
   const [only] = causes;
   const message =
-    causes.length === 1
+    count === 1
       ? `Apply failed with 1 conflict: ${only!.message}: ${only!.field}`
-      : `Apply failed with ${causes.length} conflicts: ${lines.join('\n')}`;
-  return new StatusError(409, 'Conflict', message, { causes: causes.slice(0, CAUSES_LIMIT) });
+      : `Apply failed with ${count} conflicts: ${lines.join('\n')}`;
+  return new StatusError(409, 'Conflict', message, { causes });
 }

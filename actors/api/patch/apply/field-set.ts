@@ -34,17 +34,37 @@ export function fieldSet(member: boolean, children: ReadonlyMap<string, FieldSet
   return member ? LEAF : EMPTY;
 }
 
-/** The paths that are in either set. */
-export function union(left: FieldSet, right: FieldSet): FieldSet {
-  if (isEmpty(left) || left === right) return right;
-  if (isEmpty(right)) return left;
-  const children = new Map(left.children);
-  for (const [element, child] of right.children) {
-    const mine = children.get(element);
-    children.set(element, mine === undefined ? child : union(mine, child));
-  }
-  return fieldSet(left.member || right.member, children);
+/** The paths that are in any of the sets. Each set is read once, however many there are. */
+export function unionOf(sets: readonly FieldSet[]): FieldSet {
+  const some = [...new Set(sets)].filter((set) => !isEmpty(set));
+  if (some.length <= 1) return some[0] ?? EMPTY;
+  return joined(
+    some.some(({ member }) => member),
+    some.map(({ children }) => children),
+  );
 }
+
+/** A set with these children, of which several may have the same element. */
+function joined(
+  member: boolean,
+  parts: readonly Iterable<readonly [string, FieldSet]>[],
+): FieldSet {
+  const children = new Map<string, FieldSet>();
+  let shared: Map<string, FieldSet[]> | undefined;
+  for (const part of parts) {
+    for (const [element, child] of part) {
+      const first = children.get(element);
+      if (first === undefined) children.set(element, child);
+      else if (shared?.has(element) === true) shared.get(element)!.push(child);
+      else (shared ??= new Map<string, FieldSet[]>()).set(element, [first, child]);
+    }
+  }
+  for (const [element, sets] of shared ?? []) children.set(element, unionOf(sets));
+  return fieldSet(member, children);
+}
+
+/** The paths that are in either set. */
+export const union = (left: FieldSet, right: FieldSet): FieldSet => unionOf([left, right]);
 
 /** The paths of `left` that are not in `right`; paths below a removed one stay. */
 export function difference(left: FieldSet, right: FieldSet): FieldSet {
@@ -108,12 +128,20 @@ export function draftFieldSet(): FieldSetDraft {
   };
 }
 
-/** All paths of the set, in the order of FieldsV1. */
-export function pathsOf(set: FieldSet): string[][] {
-  const below = sortedChildren(set).flatMap(([element, child]) =>
-    pathsOf(child).map((path) => [element, ...path]),
-  );
-  return set.member ? [[], ...below] : below;
+/** The number of paths in the set. */
+export const sizeOf = ({ member, children }: FieldSet): number =>
+  [...children.values()].reduce((sum, child) => sum + sizeOf(child), Number(member));
+
+/** The first `limit` paths of the set, in the order of FieldsV1. */
+export function pathsOf(set: FieldSet, limit = Infinity): string[][] {
+  const paths: string[][] = [];
+  const visit = (at: FieldSet, path: string[]): void => {
+    if (paths.length >= limit) return;
+    if (at.member) paths.push(path);
+    for (const [element, child] of sortedChildren(at)) visit(child, [...path, element]);
+  };
+  visit(set, []);
+  return paths;
 }
 
 /** Fields are sorted before keys, values and indexes. */
@@ -127,7 +155,8 @@ const sortedChildren = ({ children }: FieldSet): (readonly [string, FieldSet])[]
 
 export function toFieldsV1(set: FieldSet): FieldsV1 {
   const fields: Record<string, FieldsV1> = {};
-  if (set.member && set.children.size > 0) fields['.'] = {};
+  if (set.children.size === 0) return fields;
+  if (set.member) fields['.'] = {};
   for (const [element, child] of sortedChildren(set)) fields[element] = toFieldsV1(child);
   return fields;
 }
@@ -140,22 +169,21 @@ export function fromFieldsV1(fields: unknown): FieldSet | undefined {
 function read(fields: unknown, depth: number, mayEnd: boolean): FieldSet | undefined {
   if (typeof fields !== 'object' || fields === null || Array.isArray(fields)) return undefined;
   if (depth > DEPTH_LIMIT) return undefined;
-  const entries = Object.entries(fields);
-  if (entries.length === 0) return mayEnd ? LEAF : EMPTY;
+  const keys = Object.keys(fields);
+  if (keys.length === 0) return mayEnd ? LEAF : EMPTY;
   let member = false;
-  const children = new Map<string, FieldSet>();
-  for (const [key, inner] of entries) {
+  const children: (readonly [string, FieldSet])[] = [];
+  for (const key of keys) {
     if (key === '.') {
       member = true;
       continue;
     }
-    const element = canonicalElement(key);
-    const child = read(inner, depth + 1, true);
+    const element = key.startsWith('f:') ? key : canonicalElement(key);
+    const child = read((fields as FieldsV1)[key], depth + 1, true);
     if (element === undefined || child === undefined) return undefined;
-    const known = children.get(element);
-    children.set(element, known === undefined ? child : union(known, child));
+    children.push([element, child]);
   }
-  return fieldSet(member, children);
+  return joined(member, [children]);
 }
 
 /**
@@ -165,8 +193,6 @@ function read(fields: unknown, depth: number, mayEnd: boolean): FieldSet | undef
 const canonicalElement = memoized((key: string): string | undefined => {
   const rest = key.slice(2);
   switch (key.slice(0, 2)) {
-    case 'f:':
-      return key;
     case 'i:':
       return /^\d{1,9}$/.test(rest) ? key : undefined;
     case 'k:': {

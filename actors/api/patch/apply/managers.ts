@@ -3,7 +3,7 @@
 import type { ManagedFieldsEntry } from 'kubernetes-types/meta/v1.d.ts';
 import { parseTimestamp } from '../../../kinds/meta/meta.ts';
 import type { FieldSet } from './field-set.ts';
-import { equalSets, fromFieldsV1, isEmpty, toFieldsV1, union } from './field-set.ts';
+import { equalSets, fromFieldsV1, isEmpty, toFieldsV1, unionOf } from './field-set.ts';
 
 export interface Manager {
   readonly name: string;
@@ -111,7 +111,7 @@ export function kept(managers: readonly Manager[]): readonly Manager[] {
     ...last,
     name: OLD_UPDATERS,
     subresource: '',
-    fields: old.reduce((fields, manager) => union(fields, manager.fields), last.fields),
+    fields: unionOf(old.map(({ fields }) => fields)),
   };
   return [...some.filter((manager) => !old.includes(manager)), bucket];
 }

@@ -47,19 +47,21 @@ function mergeItems(
   const before = itemsByElement(type, live);
   const wants = new Set(wanted.map((item) => elementOf(type, item)));
   const shared = [...wants].filter((element) => before.has(element));
+  const elements = live.map((item) => elementOf(type, item));
   const merged: unknown[] = [];
   let at = 0;
+  let nextShared = 0;
   const takeOthers = (until: string | undefined): void => {
     for (; at < live.length; at++) {
-      const element = elementOf(type, live[at]);
+      const element = elements[at]!;
       if (!wants.has(element)) merged.push(live[at]);
       else if (element === until) return;
     }
   };
   for (const item of wanted) {
     const element = elementOf(type, item);
-    takeOthers(shared[0]);
-    if (shared[0] === element) shared.shift();
+    takeOthers(shared[nextShared]);
+    if (shared[nextShared] === element) nextShared++;
     const same = before.get(element) ?? [];
     const isOne = same.length === 1 && type.form === 'keyed';
     merged.push(isOne ? mergeWanted(same[0], item, type.items()) : item);

@@ -3,7 +3,15 @@
 import type { Comparison } from './comparison.ts';
 import { compare, isSame } from './comparison.ts';
 import type { FieldSet } from './field-set.ts';
-import { difference, EMPTY, fromFieldsV1, intersection, isEmpty, union } from './field-set.ts';
+import {
+  difference,
+  EMPTY,
+  fromFieldsV1,
+  intersection,
+  isEmpty,
+  union,
+  unionOf,
+} from './field-set.ts';
 import type { FieldType } from './field-type.ts';
 import type { Manager, Writer } from './managers.ts';
 import { isBy, kept } from './managers.ts';
@@ -55,6 +63,7 @@ const withoutChanged = (
   managers: readonly Manager[],
   comparison: Comparison,
 ): readonly Manager[] => {
+  if (managers.length === 0) return managers;
   const lost = union(changedBy(comparison), comparison.removed);
   return managers.map((manager) => ({ ...manager, fields: difference(manager.fields, lost) }));
 };
@@ -95,7 +104,7 @@ export function apply(
   const rest = others(managers, writer);
   const fields = difference(fieldsOf(wanted, type), NOBODYS);
   const merged = mergeWanted(live, wanted, type);
-  const owned = [NOBODYS, fields, ...rest.map((manager) => manager.fields)].reduce(union, EMPTY);
+  const owned = unionOf([NOBODYS, fields, ...rest.map((manager) => manager.fields)]);
   const dropped = difference(
     withNamedFields(before?.fields ?? EMPTY, type),
     withNamedFields(owned, type),

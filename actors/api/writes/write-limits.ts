@@ -1,0 +1,36 @@
+// What a write may cost: the memory that it needs, and the limits on the shape of its object.
+
+import { storeKey } from '../../objects/store/object-keys.ts';
+import type { Exchange } from '../exchange.ts';
+import { lookUp } from '../reads/get.ts';
+import { limitsAround, SHAPE_LIMITS } from '../request/body-shape.ts';
+import type { Shape } from '../request/body-shape.ts';
+import { heapFor } from '../flow/large-requests.ts';
+import type { GatewayOptions } from '../options.ts';
+import type { ApiRequest } from '../request/api-request.ts';
+import type { ResourceRoute } from '../request/route.ts';
+
+/** The requested object as it is stored; empty if there is none. */
+function storedText({ store, objects }: GatewayOptions, route: ResourceRoute): string {
+  const { group, version, plural, namespace, name } = route;
+  const kind = name === '' ? undefined : objects.view.kinds().at(group, version, plural)?.id;
+  const kv = kind && store.view.get(storeKey({ kind, namespace, name }));
+  return kv?.value ?? '';
+}
+
+/** The heap that a write may need. A small patch of a large object costs as much as sending all of it. */
+export const heapOfWrite = (
+  gateway: GatewayOptions,
+  { body, headers }: ApiRequest,
+  route: ResourceRoute,
+): number =>
+  heapFor(body, headers['content-type']) + heapFor(Buffer.from(storedText(gateway, route)));
+
+/** The usual limits, or wider ones for a stored object that exceeds them. */
+export function limitsOf(exchange: Exchange): Shape {
+  const { gateway, definition, route } = exchange;
+  // An object that is shorter than the longest path exceeds no limit. Secrets are stored compressed.
+  const isSmall = storedText(gateway, route).length < SHAPE_LIMITS.pathLength;
+  if (isSmall && definition.id !== 'Secret') return SHAPE_LIMITS;
+  return limitsAround(lookUp(exchange, definition.id, route.namespace, route.name, 0));
+}
