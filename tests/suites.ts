@@ -58,6 +58,7 @@ export const PARTS: readonly Part[] = [
     patterns: [
       'e2e/flight',
       'e2e/first-flight',
+      'e2e/api-limits',
       'e2e/witness',
       'e2e/refusals',
       'e2e/access',

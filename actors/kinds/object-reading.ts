@@ -49,7 +49,7 @@ export const stillMissing = ({ missing }: Pick<Read<KindId>, 'missing'>, object:
   missing.filter(({ path }) => {
     let holder: unknown;
     let value: unknown = object;
-    for (const [, name, key] of path.matchAll(/([^.[\]]+)|\[([^\]]*)\]/g)) {
+    for (const [, name, key] of path.matchAll(/([^.[\]]+)|\[([^\]]*)\]?/g)) {
       holder = value;
       value = (holder as Readonly<Record<string, unknown>> | undefined)?.[name ?? key!];
     }

@@ -8,7 +8,14 @@ import { readJson } from './json-stream.ts';
 import { readScalar } from './scalar.ts';
 import type { Scalar } from './scalar.ts';
 import { decodeText } from './text-bytes.ts';
-import { DEPTH_LIMIT, invalidYaml, parseYaml, tooDeep, tooManyValues } from './yaml-events.ts';
+import {
+  DEPTH_LIMIT,
+  invalidYaml,
+  parseYaml,
+  tooDeep,
+  tooLarge,
+  tooManyValues,
+} from './yaml-events.ts';
 import type { ParsedYaml } from './yaml-events.ts';
 
 /** The most values and characters that aliases may add, so that a small text cannot become a very large one. */
@@ -18,6 +25,17 @@ const ALIASED_LIMIT = 4 * 1024 * 1024;
 const REPETITIONS_LIMIT = 100;
 
 const CORE_TAG = /^(?:!!(\w+)|!<tag:yaml\.org,2002:(\w+)>)$/;
+
+export interface YamlLimits {
+  /** List items and fields together, after aliases are expanded. */
+  readonly values: number;
+  /** How many of them may come from aliases. */
+  readonly aliasedValues: number;
+  /** The keys of one map. */
+  readonly keys: number;
+}
+
+const UNLIMITED: YamlLimits = { values: Infinity, aliasedValues: Infinity, keys: Infinity };
 
 interface Fields {
   readonly values: Record<string, unknown>;
@@ -35,7 +53,8 @@ interface Reading extends ParsedYaml {
   readonly open: Set<number>;
   aliased: number;
   values: number;
-  readonly valuesLimit: number;
+  aliasedValues: number;
+  readonly limits: YamlLimits;
   /** Keys that their map already had, and where the new values begin. */
   readonly repetitions: { readonly key: Scalar; readonly offset: number }[];
 }
@@ -94,7 +113,11 @@ function countAliased(reading: Reading, size: number): void {
 }
 
 function countValue(reading: Reading): void {
-  if (++reading.values > reading.valuesLimit) throw tooManyValues(reading.valuesLimit);
+  const { values, aliasedValues } = reading.limits;
+  if (++reading.values > values) throw tooManyValues(values);
+  if (reading.open.size > 0 && ++reading.aliasedValues > aliasedValues) {
+    throw tooLarge(`aliases that stand for more than ${aliasedValues} values`);
+  }
   countAliased(reading, 1);
 }
 
@@ -158,7 +181,9 @@ function setField(
   const { repetitions } = reading;
   if (fields.keys.has(key) && repetitions.length < REPETITIONS_LIMIT)
     repetitions.push({ key, offset });
-  fields.keys.set(key, offset);
+  if (fields.keys.set(key, offset).size > reading.limits.keys) {
+    throw tooLarge(`a map with more than ${reading.limits.keys} keys`);
+  }
   if (key !== '__proto__') fields.values[String(key)] = value;
   else
     Object.defineProperty(fields.values, key, {
@@ -240,13 +265,10 @@ export interface YamlContent {
   readonly repeatedKeys: readonly string[];
 }
 
-/**
- * Reads a text with at most `valuesLimit` items and fields, counted after aliases are expanded. Errors: `too-large`
- * beyond that limit, and `invalid`, with the line if it is known.
- */
-export function readYamlContent(text: string, valuesLimit = Infinity): Result<YamlContent> {
+/** Errors: `too-large` beyond a limit, with what the text has too much of, and `invalid`, with the line if it is known. */
+export function readYamlContent(text: string, limits = UNLIMITED): Result<YamlContent> {
   try {
-    const parsed = parseYaml(text, valuesLimit);
+    const parsed = parseYaml(text, limits.values);
     const reading: Reading = {
       ...parsed,
       at: 0,
@@ -255,7 +277,8 @@ export function readYamlContent(text: string, valuesLimit = Infinity): Result<Ya
       open: new Set(),
       aliased: 0,
       values: 0,
-      valuesLimit,
+      aliasedValues: 0,
+      limits,
       repetitions: [],
     };
     const documents: unknown[] = [];

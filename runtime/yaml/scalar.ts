@@ -40,9 +40,10 @@ function wholeNumber(text: string): number | undefined {
 export function readScalar(text: string): Scalar {
   const word = WORDS.get(text);
   if (word !== undefined) return word;
+  if (!/^[-+.0-9]/.test(text)) return text;
+  if (/^[1-9]\d{0,14}$/.test(text)) return Number(text);
   if (NOT_FINITE.test(text))
     return Number(text.replace(/\.inf/i, 'Infinity').replace(/\.nan/i, 'NaN'));
-  if (!/^[-+.0-9]/.test(text)) return text;
   // If a number begins with a decimal point, underscores are only allowed between digits.
   const digits = text.replaceAll(text.startsWith('.') ? /(?<=\d)_(?=\d)/g : '_', '');
   const whole = wholeNumber(digits);

@@ -13,8 +13,11 @@ export const invalidYaml = (why: string): SkeinError => new SkeinError('invalid'
 export const tooDeep = (): SkeinError =>
   invalidYaml(`it is nested more than ${DEPTH_LIMIT} levels deep`);
 
+/** `excess` completes "the text has …". */
+export const tooLarge = (excess: string): SkeinError => new SkeinError('too-large', excess);
+
 export const tooManyValues = (limit: number): SkeinError =>
-  new SkeinError('too-large', `it has more than ${limit} values`);
+  tooLarge(`more than ${limit} values (list items and fields together)`);
 
 export interface ParsedYaml {
   readonly events: readonly Event[];
@@ -38,7 +41,7 @@ function parse(text: string, valuesLimit: number): ParsedYaml | YAMLException {
     nodesLeft -= mark.startsWith('?') ? NODES_PER_VALUE : 1;
     if (nodesLeft < 0) throw tooManyValues(valuesLimit);
   }
-  // The library has no limit on nodes, and 3 MiB can make 400 MB of events. It reads its depth limit once for each
+  // The library has no limit on nodes, and 3 MiB can make millions of events. It reads its depth limit once for each
   // node, so that is where they are counted. A test fails if a new version does otherwise.
   const countingLimit = {
     valueOf: (): number => {

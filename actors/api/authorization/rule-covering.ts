@@ -2,6 +2,7 @@
 
 import type { PolicyRule } from 'kubernetes-types/rbac/v1.d.ts';
 import { coversPath } from './rule-matching.ts';
+import { listHas } from '../../kinds/values/first-index.ts';
 
 const ALL = '*';
 
@@ -11,9 +12,6 @@ const DEEDS_LIMIT = 50_000;
 /** The search ends after so many resources that are not covered. */
 const MISSING_LIMIT = 100;
 
-/** Lists up to this length are searched without an index. */
-const SHORT_LIST = 16;
-
 /** The most comparisons of a wanted rule or permission with a held rule. */
 const COMPARISONS_LIMIT = 5_000_000;
 
@@ -22,29 +20,20 @@ export type Covering =
   | { readonly type: 'judged'; readonly missing: readonly PolicyRule[] }
   | { readonly type: 'too-many'; readonly deeds: number; readonly limit: number };
 
-/** The lists of stored rules are long-lived, and may be long. */
-const sets = new WeakMap<readonly string[], ReadonlySet<string>>();
-
-function has(list: readonly string[], item: string): boolean {
-  if (list.length <= SHORT_LIST) return list.includes(item);
-  if (!sets.has(list)) sets.set(list, new Set(list));
-  return sets.get(list)!.has(item);
-}
-
 const hasAll = (
   held: readonly string[] | undefined = [],
   wanted: readonly string[] | undefined = [],
-): boolean => has(held, ALL) || wanted.every((one) => has(held, one));
+): boolean => listHas(held, ALL) || wanted.every((one) => listHas(held, one));
 
 function resourcesCover(
   held: readonly string[] | undefined = [],
   wanted: readonly string[] | undefined = [],
 ): boolean {
-  if (has(held, ALL)) return true;
+  if (listHas(held, ALL)) return true;
   return wanted.every((one) => {
-    if (has(held, one)) return true;
+    if (listHas(held, one)) return true;
     const slash = one.indexOf('/');
-    return slash >= 0 && has(held, `${ALL}${one.slice(slash)}`);
+    return slash >= 0 && listHas(held, `${ALL}${one.slice(slash)}`);
   });
 }
 
@@ -54,7 +43,7 @@ function namesCover(
   wanted: readonly string[] | undefined = [],
 ): boolean {
   if (held.length === 0) return true;
-  return wanted.length > 0 && wanted.every((one) => has(held, one));
+  return wanted.length > 0 && wanted.every((one) => listHas(held, one));
 }
 
 const covers = (held: PolicyRule, wanted: PolicyRule): boolean =>

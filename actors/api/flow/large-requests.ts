@@ -3,7 +3,7 @@
 import type { Clock } from '../../../runtime/index.ts';
 import { PROTOBUF_TYPE } from '../protobuf/messages.ts';
 import { SHAPE_LIMITS } from '../request/body-shape.ts';
-import { mediaTypeOf } from '../request/body.ts';
+import { ALIASED_VALUES_LIMIT, mediaTypeOf } from '../request/body.ts';
 import { createFlowControl } from './flow-control.ts';
 
 /** The heap that a write holds until it is answered, estimated for each byte and each value of its object. */
@@ -26,19 +26,15 @@ export function heapFor(bytes: Uint8Array, contentType?: string): number {
   let values = 0;
   if (type === PROTOBUF_TYPE) values = bytes.length / 4;
   else for (let at = 0; at < bytes.length; at++) values += SEPARATORS[bytes[at]!]!;
-  // A few aliases can stand for any number of values.
-  if (type.endsWith('yaml') && mayHaveAliases(bytes)) values = Infinity;
+  // A few aliases can stand for many values.
+  if (type.endsWith('yaml') && mayHaveAliases(bytes)) values += ALIASED_VALUES_LIMIT;
   return bytes.length * HEAP_PER_BYTE + Math.min(values, SHAPE_LIMITS.values) * HEAP_PER_VALUE;
 }
 
-const [ANCHOR, ALIAS, OPEN_MAP] = Buffer.from('&*{');
+const [ANCHOR, ALIAS] = Buffer.from('&*');
 
-function mayHaveAliases(bytes: Uint8Array): boolean {
-  if (!bytes.includes(ANCHOR!) || !bytes.includes(ALIAS!)) return false;
-  if (bytes[0] !== OPEN_MAP) return true;
-  // kubectl applies JSON, which has both only inside strings. An alias begins a value.
-  return /[[{,:?]\s*\*/.test(Buffer.from(bytes).toString('latin1'));
-}
+const mayHaveAliases = (bytes: Uint8Array): boolean =>
+  bytes.includes(ANCHOR!) && bytes.includes(ALIAS!);
 
 export interface LargeTurn {
   /** Lets the event loop run. Large writes continue one at a time, each in an iteration of its own. */

@@ -7,6 +7,8 @@ import { endOfString } from './duplicate-fields.ts';
 export interface Shape {
   /** All list items and fields together. */
   readonly values: number;
+  /** The list items that are objects, such as containers. Each has defaults, rules and an owner of its own. */
+  readonly listedObjects: number;
   /** The keys of the largest map. */
   readonly keys: number;
   /** The characters in the keys on the way to one value. Errors and managedFields repeat them for each value. */
@@ -14,14 +16,24 @@ export interface Shape {
 }
 
 /** A definition of a kind that fills the 1.5 MiB of an object has about half as many values. */
-export const SHAPE_LIMITS: Shape = { values: 200_000, keys: 20_000, pathLength: 16_384 };
+export const SHAPE_LIMITS: Shape = {
+  values: 200_000,
+  listedObjects: 20_000,
+  keys: 20_000,
+  pathLength: 16_384,
+};
 
 /** The deepest nesting; objects of the API are less deep. */
 const DEPTH_LIMIT = 64;
 /** A stored object repeats its fields some levels further down, in managedFields. */
 export const PATCHED_DEPTH_LIMIT = 2 * DEPTH_LIMIT;
 
-export const UNLIMITED: Shape = { values: Infinity, keys: Infinity, pathLength: Infinity };
+export const UNLIMITED: Shape = {
+  values: Infinity,
+  listedObjects: Infinity,
+  keys: Infinity,
+  pathLength: Infinity,
+};
 
 export const tooManyValues = (what: string, limit: number): StatusError =>
   tooLarge(`${what} has more than ${limit} values (list items and fields together)`);
@@ -39,7 +51,7 @@ export function checkShape(
   limits: Shape,
   depthLimit = DEPTH_LIMIT,
 ): Shape {
-  const found = { values: 0, keys: 0, pathLength: 0 };
+  const found = { values: 0, listedObjects: 0, keys: 0, pathLength: 0 };
   const visit = (value: unknown, depth: number, pathLength: number): void => {
     if (pathLength > limits.pathLength) {
       throw tooLarge(`${what} has a field path of more than ${limits.pathLength} characters`);
@@ -51,7 +63,17 @@ export function checkShape(
     found.values += (keys ?? (value as unknown[])).length;
     if (found.values > limits.values) throw tooManyValues(what, limits.values);
     if (keys === undefined) {
-      for (const item of value as unknown[]) visit(item, depth + 1, pathLength);
+      for (const item of value as unknown[]) {
+        // In a list of objects, null stands for an empty one.
+        if (
+          typeof item === 'object' &&
+          !Array.isArray(item) &&
+          ++found.listedObjects > limits.listedObjects
+        ) {
+          throw tooLarge(`${what} has more than ${limits.listedObjects} objects in its lists`);
+        }
+        visit(item, depth + 1, pathLength);
+      }
       return;
     }
     if (keys.length > limits.keys) throw tooManyKeys(what, limits.keys);
@@ -68,9 +90,15 @@ const SLACK = 1_000;
 
 /** The limits for changing a stored object. One that is beyond the usual limits can still be written. */
 export function limitsAround(stored: unknown): Shape {
-  const { values, keys, pathLength } = checkShape(stored, 'the object', UNLIMITED, Infinity);
+  const { values, listedObjects, keys, pathLength } = checkShape(
+    stored,
+    'the object',
+    UNLIMITED,
+    Infinity,
+  );
   return {
     values: Math.max(SHAPE_LIMITS.values, values + SLACK),
+    listedObjects: Math.max(SHAPE_LIMITS.listedObjects, listedObjects + SLACK),
     keys: Math.max(SHAPE_LIMITS.keys, keys + SLACK),
     pathLength: Math.max(SHAPE_LIMITS.pathLength, pathLength),
   };

@@ -5,11 +5,14 @@ import type { JsonObject } from './json-object.ts';
 import { decodeProtobuf } from '../protobuf/decode.ts';
 import { PROTOBUF_TYPE } from '../protobuf/messages.ts';
 import { badRequest, tooLarge, unsupportedMediaType } from '../status.ts';
-import { checkJsonText, checkShape, SHAPE_LIMITS, tooManyValues } from './body-shape.ts';
+import { checkJsonText, checkShape, SHAPE_LIMITS } from './body-shape.ts';
 import type { Shape } from './body-shape.ts';
 
 /** The largest body in bytes, as in Kubernetes. */
 export const BODY_LIMIT_BYTES = 3 * 1024 * 1024;
+
+/** The most values that the aliases of a YAML body may stand for. */
+export const ALIASED_VALUES_LIMIT = 20_000;
 
 /** True for a JSON object, but not for null or an array. */
 export const isObject = (value: unknown): value is JsonObject =>
@@ -47,9 +50,9 @@ function yamlDocuments(body: Uint8Array, limits: Shape): readonly unknown[] {
   if (/^\s*[{[]/.test(words)) checkJsonText(words, limits);
   const json = readJson(words);
   if (json !== undefined) return json;
-  const content = readYamlContent(words, limits.values);
+  const content = readYamlContent(words, { ...limits, aliasedValues: ALIASED_VALUES_LIMIT });
   if (!content.ok) {
-    if (content.error.code === 'too-large') throw tooManyValues('the body', limits.values);
+    if (content.error.code === 'too-large') throw tooLarge(`the body has ${content.error.message}`);
     throw badRequest(`the body is not valid YAML: ${content.error.message}`);
   }
   repetitions.set(body, content.value.repeatedKeys);

@@ -26,7 +26,7 @@ export function flag(query: URLSearchParams, name: string): boolean {
 }
 
 /** A duration in Go's format, such as `32s` or `1m30s`. */
-const DURATION = /^[+-]?(0|((\d+\.?\d*|\.\d+)(ns|us|µs|μs|ms|s|m|h))+)$/;
+const DURATION = /^[+-]?(0|((\d+(?:\.\d*)?|\.\d+)(ns|us|µs|μs|ms|s|m|h))+)$/;
 
 /**
  * Validates the client's `timeout`, which has no other effect because answers come sooner anyway. Throws 400 for an

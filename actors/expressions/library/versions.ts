@@ -11,7 +11,7 @@ export const SEMVER = 'kubernetes.Semver';
 const PATTERN =
   /^(0|[1-9]\d*)\.(0|[1-9]\d*)\.(0|[1-9]\d*)(?:-((?:0|[1-9]\d*|\d*[a-zA-Z-][0-9a-zA-Z-]*)(?:\.(?:0|[1-9]\d*|\d*[a-zA-Z-][0-9a-zA-Z-]*))*))?(?:\+[0-9a-zA-Z-]+(?:\.[0-9a-zA-Z-]+)*)?$/;
 /** Short forms such as `v1` and `1.02`. Only one with all three numbers may have more behind them. */
-const SHORT = /^v?0*(\d+)(?:\.0*(\d+)(?:\.0*(\d+)(.*))?)?$/s;
+const SHORT = /^v?0*(0|[1-9]\d*)(?!\d)(?:\.0*(0|[1-9]\d*)(?!\d)(?:\.0*(0|[1-9]\d*)(?!\d)(.*))?)?$/s;
 
 function completed(text: string): string {
   const found = SHORT.exec(text);

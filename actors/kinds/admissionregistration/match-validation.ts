@@ -7,6 +7,7 @@ import { pathSegmentProblems, qualifiedNameProblems } from '../rules/name-rules.
 import type { AdmissionRule, MatchCondition, MatchResources } from './admission-kinds.ts';
 import { compileAdmission } from './admission-scope.ts';
 import type { AdmissionScope } from './admission-scope.ts';
+import { firstIndex, listHas } from '../values/first-index.ts';
 
 type Errors = readonly FieldError[];
 
@@ -27,12 +28,13 @@ function validateResources(path: string, resources: readonly string[]): Errors {
   for (const [i, given] of resources.entries()) {
     const at = `${path}[${i}]`;
     const [resource, subresource] = given.split('/', 2) as [string, string?];
-    const before = resources.slice(0, i);
+    const isBefore = (other: string): boolean =>
+      listHas(resources, other) && firstIndex(resources, other) < i;
     if (given === '') errors.push(required(at));
     else if (subresource === undefined) continue;
-    else if (before.includes(`${resource}/*`)) {
+    else if (isBefore(`${resource}/*`)) {
       errors.push(invalid(at, given, `if '${resource}/*' is present, must not specify ${given}`));
-    } else if (before.includes(`*/${subresource}`)) {
+    } else if (isBefore(`*/${subresource}`)) {
       errors.push(
         invalid(at, given, `if '*/${subresource}' is present, must not specify ${given}`),
       );
@@ -58,7 +60,7 @@ export function validateRule(path: string, rule: AdmissionRule): Errors {
   return [
     ...names.flatMap((name, i) => [
       ...invalidBecause(`${path}.resourceNames[${i}]`, name, pathSegmentProblems(name)),
-      ...(names.indexOf(name) < i ? [duplicate(`${path}.resourceNames[${i}]`, name)] : []),
+      ...(firstIndex(names, name) < i ? [duplicate(`${path}.resourceNames[${i}]`, name)] : []),
     ]),
     ...neededList(`${path}.operations`, operations),
     ...aloneIfAll(`${path}.operations`, operations, 'operations'),
@@ -117,7 +119,9 @@ export function validateConditions(
       ...(name === ''
         ? [required(`${path}[${i}].name`)]
         : invalidBecause(`${path}[${i}].name`, name, qualifiedNameProblems(name))),
-      ...(name !== '' && names.indexOf(name) < i ? [duplicate(`${path}[${i}].name`, name)] : []),
+      ...(name !== '' && firstIndex(names, name) < i
+        ? [duplicate(`${path}[${i}].name`, name)]
+        : []),
     ]),
   ];
 }

@@ -16,6 +16,7 @@ import type { ParamRef, PolicyBinding } from './admission-kinds.ts';
 import { validateMatchResources, validateMutatedOperations } from './match-validation.ts';
 import { setResourceDefaults } from './policies.ts';
 import { admissionNames } from './webhook-configurations.ts';
+import { firstIndex } from '../values/first-index.ts';
 
 type Errors = readonly FieldError[];
 type Kind = 'MutatingAdmissionPolicyBinding' | 'ValidatingAdmissionPolicyBinding';
@@ -51,7 +52,7 @@ function validateActions(actions: readonly string[]): Errors {
   return [
     ...actions.flatMap((action, i) => [
       ...oneOf(`${path}[${i}]`, action, ACTIONS),
-      ...(actions.indexOf(action) < i ? [duplicate(`${path}[${i}]`, action)] : []),
+      ...(firstIndex(actions, action) < i ? [duplicate(`${path}[${i}]`, action)] : []),
     ]),
     ...(actions.includes('Deny') && actions.includes('Warn')
       ? [invalid(path, actions, twice)]

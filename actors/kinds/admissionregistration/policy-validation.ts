@@ -30,6 +30,7 @@ import {
 } from './match-validation.ts';
 import { REINVOCATION_POLICIES } from './webhook-validation.ts';
 import { isWord } from '../../expressions/field-names.ts';
+import { firstIndex } from '../values/first-index.ts';
 
 type Errors = readonly FieldError[];
 
@@ -169,7 +170,7 @@ export function validateValidatingPolicy(policy: Readonly<ValidatingAdmissionPol
               ['string', 'null'],
               'valueExpression is not specified',
             )),
-        ...(keys.indexOf(key) < i ? [duplicate(`${at}.key`, key)] : []),
+        ...(firstIndex(keys, key) < i ? [duplicate(`${at}.key`, key)] : []),
       ];
     }),
   ];

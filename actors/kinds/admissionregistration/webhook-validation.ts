@@ -17,6 +17,7 @@ import {
   validateConditions,
   validateRule,
 } from './match-validation.ts';
+import { firstIndex } from '../values/first-index.ts';
 
 type Errors = readonly FieldError[];
 
@@ -83,7 +84,7 @@ function validateVersions(path: string, versions: readonly string[]): Errors {
   if (versions.length === 0) return [required(path, `must specify one of ${known}`)];
   return [
     ...versions.flatMap((version, i) =>
-      versions.indexOf(version) < i
+      firstIndex(versions, version) < i
         ? [invalid(`${path}[${i}]`, version, 'duplicate version')]
         : invalidBecause(`${path}[${i}]`, version, label1035Problems(version)),
     ),

@@ -17,6 +17,7 @@ import { label1035Problems, subdomainProblems } from '../rules/name-rules.ts';
 import { sameJson } from '../values/canonical-json.ts';
 import { approvalErrors } from './api-approval.ts';
 import { versionErrors } from './version-validation.ts';
+import { firstIndex } from '../values/first-index.ts';
 
 type Errors = readonly FieldError[];
 type Definition = Readonly<CustomResourceDefinition>;
@@ -75,7 +76,7 @@ function conversionErrors({ strategy, webhook }: Readonly<CustomResourceConversi
   const reviews = `${at}.webhook.conversionReviewVersions`;
   if (versions.length === 0) return [...errors, required(reviews)];
   for (const [i, version] of versions.entries()) {
-    const isTwice = versions.indexOf(version) < i;
+    const isTwice = firstIndex(versions, version) < i;
     if (isTwice) errors.push(invalid(`${reviews}[${i}]`, version, 'duplicate version'));
     else errors.push(...invalidBecause(`${reviews}[${i}]`, version, label1035Problems(version)));
   }

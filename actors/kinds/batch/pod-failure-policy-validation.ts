@@ -9,6 +9,7 @@ import { duplicate, invalid, notSupported, required, tooMany } from '../rules/fi
 import type { FieldError } from '../rules/field-errors.ts';
 import { oneOf, requiredName } from '../rules/field-rules.ts';
 import { qualifiedNameProblems } from '../rules/name-rules.ts';
+import { firstIndex } from '../values/first-index.ts';
 
 type Errors = readonly FieldError[];
 
@@ -92,7 +93,7 @@ function validateExitCodes(
     if (operator === 'In' && value === 0) {
       errors.push(invalid(at, value, 'must not be 0 for the In operator'));
     }
-    if (values.indexOf(value) < i) errors.push(duplicate(at, value));
+    if (firstIndex(values, value) < i) errors.push(duplicate(at, value));
     else if (i > 0 && value < values[i - 1]!) isOrdered = false;
   }
   if (!isOrdered) errors.push(invalid(`${path}.values`, values, 'must be ordered'));

@@ -80,12 +80,13 @@ function setTimes(
   old: readonly CertificateSigningRequestCondition[],
   now: string,
 ): void {
+  const keyOf = ({ type, status }: CertificateSigningRequestCondition): string =>
+    `${status} ${type}`;
+  const before = new Map(old.toReversed().map((condition) => [keyOf(condition), condition]));
   for (const condition of conditions) {
     condition.lastUpdateTime ??= now;
     if (condition.lastTransitionTime !== undefined) continue;
-    const same = old.find(
-      ({ type, status }) => type === condition.type && status === condition.status,
-    );
+    const same = before.get(keyOf(condition));
     condition.lastTransitionTime = same?.lastTransitionTime ?? now;
   }
 }

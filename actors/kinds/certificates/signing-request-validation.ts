@@ -9,6 +9,7 @@ import type { FieldError } from '../rules/field-errors.ts';
 import { oneOf, sameValue, unchanged } from '../rules/field-rules.ts';
 import { requestParts } from './request-shape.ts';
 import { validateSignerName } from './signer-rules.ts';
+import { firstIndex } from '../values/first-index.ts';
 
 type Errors = readonly FieldError[];
 
@@ -53,7 +54,7 @@ export function validateRequest({ spec }: Readonly<CertificateSigningRequest>): 
   for (const [i, usage] of usages.entries()) {
     const path = `spec.usages[${i}]`;
     if (!USAGES.includes(usage)) errors.push(notSupported(path, usage, USAGES));
-    if (usages.indexOf(usage) < i) errors.push(duplicate(path, usage));
+    if (firstIndex(usages, usage) < i) errors.push(duplicate(path, usage));
   }
   errors.push(...validateSigner(signerName, 'spec.signerName'));
   if (expirationSeconds !== undefined && expirationSeconds < LEAST_SECONDS) {
@@ -100,7 +101,7 @@ export function validateApproval(
         condition.status,
         isDecision ? ['True'] : ['False', 'True', 'Unknown'],
       ),
-      ...(types.indexOf(condition.type) < i ? [duplicate(`${at}.type`, condition.type)] : []),
+      ...(firstIndex(types, condition.type) < i ? [duplicate(`${at}.type`, condition.type)] : []),
     ];
   });
   if (types.includes('Approved') && types.includes('Denied')) {

@@ -30,11 +30,12 @@ const OPPOSITES = [
 ] as const;
 
 export function validateResourceQuota({ spec }: Readonly<ResourceQuota>): Errors {
+  const fits = fitsScope(Object.keys(spec?.hard ?? {}));
   return [
     ...validateAmounts('spec.hard', spec?.hard, quotaResourceProblems),
-    ...validateScopes(spec ?? {}),
+    ...validateScopes(spec ?? {}, fits),
     ...(spec?.scopeSelector?.matchExpressions ?? []).flatMap((requirement) =>
-      validateRequirement('spec.scopeSelector.matchExpressions', requirement, spec?.hard ?? {}),
+      validateRequirement('spec.scopeSelector.matchExpressions', requirement, fits),
     ),
   ];
 }
@@ -44,13 +45,12 @@ export const validateQuotaStatus = ({ status }: Readonly<ResourceQuota>): Errors
   ...validateAmounts('status.used', status?.used, quotaResourceProblems),
 ];
 
-function validateScopes({ scopes = [], hard = {} }: Readonly<ResourceQuotaSpec>): Errors {
+function validateScopes({ scopes = [] }: Readonly<ResourceQuotaSpec>, fits: FitsScope): Errors {
   const path = 'spec.scopes';
   const errors: FieldError[] = [];
   for (const scope of scopes) {
     if (!SCOPES.includes(scope)) errors.push(invalid(path, scopes, 'unsupported scope'));
-    for (const name of Object.keys(hard)) {
-      if (goTogether(scope, name)) continue;
+    if (!fits(scope)) {
       errors.push(invalid(path, scopes, 'unsupported scope applied to resource'));
     }
   }
@@ -59,6 +59,15 @@ function validateScopes({ scopes = [], hard = {} }: Readonly<ResourceQuotaSpec>)
     errors.push(invalid(path, scopes, 'conflicting scopes'));
   }
   return errors;
+}
+
+/** Whether a quota with this scope may limit all of its resources. */
+type FitsScope = (scope: string) => boolean;
+
+function fitsScope(resources: readonly string[]): FitsScope {
+  const fits = (scope: string): boolean => resources.every((name) => goTogether(scope, name));
+  const known = new Map(['', ...SCOPES].map((scope) => [scope, fits(scope)]));
+  return (scope) => known.get(scope) ?? known.get('')!;
 }
 
 /** Whether a quota with this scope may limit this resource. */
@@ -72,13 +81,13 @@ function goTogether(scope: string, name: string): boolean {
 function validateRequirement(
   path: string,
   { scopeName, operator, values = [] }: ScopedResourceSelectorRequirement,
-  hard: Readonly<Record<string, string>>,
+  fits: FitsScope,
 ): Errors {
   const errors: FieldError[] = [];
   if (!SCOPES.includes(scopeName)) {
     errors.push(invalid(`${path}.scopeName`, scopeName, 'unsupported scope'));
   }
-  if (Object.keys(hard).some((name) => !goTogether(scopeName, name))) {
+  if (!fits(scopeName)) {
     errors.push(invalid(path, scopeName, 'unsupported scope applied to resource'));
   }
   if (EXISTENCE_SCOPES.includes(scopeName) && operator !== 'Exists') {

@@ -2,6 +2,7 @@
 
 import { duplicate, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
+import { firstIndex } from '../values/first-index.ts';
 
 export function validateConditionTypes(
   conditions: readonly { readonly type?: string }[] | undefined,
@@ -10,6 +11,6 @@ export function validateConditionTypes(
   return types.flatMap((type, i) => {
     const path = `status.conditions[${i}].type`;
     if (type === '') return [required(path)];
-    return types.indexOf(type) < i ? [duplicate(path, type)] : [];
+    return firstIndex(types, type) < i ? [duplicate(path, type)] : [];
   });
 }

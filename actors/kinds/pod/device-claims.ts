@@ -5,6 +5,7 @@ import { duplicate, invalid, notFound, required } from '../rules/field-errors.ts
 import type { FieldError } from '../rules/field-errors.ts';
 import { optionalName, requiredName, saidName } from '../rules/field-rules.ts';
 import { labelProblems, subdomainProblems } from '../rules/name-rules.ts';
+import { firstIndex } from '../values/first-index.ts';
 
 /** An entry of a pod's spec.resourceClaims; the published declarations are older. */
 export interface PodClaim {
@@ -41,6 +42,7 @@ export const claimUses = ({ resources }: Readonly<Pick<Container, 'resources'>>)
 export const validatePodClaims = (spec: Readonly<PodSpec>, path: string): readonly FieldError[] => {
   const claims = podClaims(spec);
   const names = claims.map(({ name }) => name);
+  const known = new Set(names);
   const containers = [
     ...(spec.initContainers ?? []).map((one, i) => [one, `${path}.initContainers[${i}]`] as const),
     ...(spec.containers ?? []).map((one, i) => [one, `${path}.containers[${i}]`] as const),
@@ -48,12 +50,12 @@ export const validatePodClaims = (spec: Readonly<PodSpec>, path: string): readon
   return [
     ...claims.flatMap((claim, i) => {
       const at = `${path}.resourceClaims[${i}]`;
-      return names.indexOf(claim.name) < i
+      return firstIndex(names, claim.name) < i
         ? [duplicate(`${at}.name`, claim.name)]
         : validateClaim(claim, at);
     }),
     ...containers.flatMap(([one, at]) =>
-      validateUses(claimUses(one), `${at}.resources.claims`, new Set(names)),
+      validateUses(claimUses(one), `${at}.resources.claims`, known),
     ),
   ];
 };
@@ -82,13 +84,16 @@ function validateUses(
   path: string,
   known: ReadonlySet<string>,
 ): readonly FieldError[] {
+  /** The requests of each claim that are used so far; '' is the whole claim. */
+  const used = new Map<string, Set<string>>();
   return uses.flatMap(({ name, request = '' }, i) => {
     const at = `${path}[${i}]`;
     if (name === '') return [required(at)];
-    const isCovered = ({ name: other, request: part = '' }: ClaimUse): boolean =>
-      other === name && (part === '' || request === '' || part === request);
+    const parts = used.get(name) ?? new Set<string>();
+    const isCovered = parts.has('') || parts.has(request) || (request === '' && parts.size > 0);
+    used.set(name, parts.add(request));
     const errors = [...optionalName(`${at}.request`, request, labelProblems)];
-    if (uses.slice(0, i).some(isCovered)) {
+    if (isCovered) {
       errors.push(duplicate(at, request === '' ? name : `${name}/${request}`));
     }
     if (!known.has(name)) errors.push(notFound(at, name));

@@ -5,6 +5,7 @@ import { forbidden, invalid, notFound, required } from '../rules/field-errors.ts
 import type { FieldError } from '../rules/field-errors.ts';
 import { oneOf } from '../rules/field-rules.ts';
 import { validateDescending, validateNoBacksteps } from './path-validation.ts';
+import { firstIndex } from '../values/first-index.ts';
 
 type Errors = readonly FieldError[];
 
@@ -23,7 +24,8 @@ export function validateMounts(
 ): Errors {
   const errors: FieldError[] = [];
   const paths = new Set<string>();
-  const devices = container.volumeDevices ?? [];
+  const deviceNames = new Set(container.volumeDevices?.map(({ name }) => name));
+  const devicePaths = new Set(container.volumeDevices?.map(({ devicePath }) => devicePath));
   const isPrivileged = container.securityContext?.privileged === true;
   for (const [i, mount] of (container.volumeMounts ?? []).entries()) {
     const { name, mountPath, mountPropagation } = mount;
@@ -40,10 +42,10 @@ export function validateMounts(
       errors.push(invalid(`${at}.mountPath`, mountPath, 'must be unique'));
     }
     paths.add(mountPath);
-    if (devices.some((device) => device.name === name)) {
+    if (deviceNames.has(name)) {
       errors.push(invalid(`${at}.name`, name, 'must not already exist in volumeDevices'));
     }
-    if (devices.some(({ devicePath }) => devicePath === mountPath)) {
+    if (devicePaths.has(mountPath)) {
       const detail = 'must not already exist as a path in volumeDevices';
       errors.push(invalid(`${at}.mountPath`, mountPath, detail));
     }
@@ -86,6 +88,8 @@ export function validateDevices(
 ): Errors {
   const names = volumeDevices.map(({ name }) => name);
   const paths = volumeDevices.map(({ devicePath }) => devicePath);
+  const mountNames = new Set(volumeMounts.map(({ name }) => name));
+  const mountPaths = new Set(volumeMounts.map(({ mountPath }) => mountPath));
   return volumeDevices.flatMap(({ name, devicePath }, i) => {
     const at = `${path}[${i}]`;
     const errors: FieldError[] = [...validateNoBacksteps(`${at}.devicePath`, devicePath)];
@@ -98,14 +102,14 @@ export function validateDevices(
       errors.push(invalid(`${at}.name`, name, detail));
     }
     if (devicePath === '') errors.push(required(`${at}.devicePath`));
-    if (names.indexOf(name) !== i) errors.push(invalid(`${at}.name`, name, 'must be unique'));
-    if (paths.indexOf(devicePath) !== i) {
+    if (firstIndex(names, name) !== i) errors.push(invalid(`${at}.name`, name, 'must be unique'));
+    if (firstIndex(paths, devicePath) !== i) {
       errors.push(invalid(`${at}.devicePath`, devicePath, 'must be unique'));
     }
-    if (volumeMounts.some((mount) => mount.name === name)) {
+    if (mountNames.has(name)) {
       errors.push(invalid(`${at}.name`, name, 'must not already exist in volumeMounts'));
     }
-    if (volumeMounts.some(({ mountPath }) => mountPath === devicePath)) {
+    if (mountPaths.has(devicePath)) {
       const detail = 'must not already exist as a path in volumeMounts';
       errors.push(invalid(`${at}.devicePath`, devicePath, detail));
     }

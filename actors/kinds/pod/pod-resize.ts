@@ -16,9 +16,10 @@ type Resources = NonNullable<Container['resources']>;
 const resized = (
   old: readonly Container[] | undefined,
   given: readonly Container[] | undefined,
-): Container[] | undefined =>
-  old?.map((container) => {
-    const same = given?.find(({ name }) => name === container.name);
+): Container[] | undefined => {
+  const byName = new Map(given?.toReversed().map((container) => [container.name, container]));
+  return old?.map((container) => {
+    const same = byName.get(container.name);
     if (same === undefined) return container;
     const { resources, resizePolicy } = same as Container & { readonly resizePolicy?: unknown };
     return {
@@ -27,6 +28,7 @@ const resized = (
       ...(resizePolicy === undefined ? {} : { resizePolicy }),
     };
   });
+};
 
 /** The old pod with the new resources. */
 export const resizePart: PartStrategy<'Pod'> = {

@@ -16,7 +16,6 @@ import {
   optionalName,
   requiredName,
   saidName,
-  sameValue,
   validateLabels,
   validateLabelSelector,
   within,
@@ -36,6 +35,7 @@ import { validateAmounts, validatePodResources } from './resource-validation.ts'
 import { RESTART_POLICIES } from './restart-validation.ts';
 import { validatePodSecurity } from './security-validation.ts';
 import { validateVolumes } from './volume-validation.ts';
+import { firstIndex } from '../values/first-index.ts';
 
 type Errors = readonly FieldError[];
 
@@ -89,7 +89,7 @@ function validateNames(spec: Readonly<PodSpec>, path: string): Errors {
       requiredName(`${path}.schedulingGates[${i}].name`, name, qualifiedNameProblems),
     ),
     ...gates.flatMap((name, i) =>
-      gates.indexOf(name) === i ? [] : [duplicate(`${path}.schedulingGates[${i}].name`, name)],
+      firstIndex(gates, name) === i ? [] : [duplicate(`${path}.schedulingGates[${i}].name`, name)],
     ),
     ...(spec.readinessGates ?? []).flatMap(({ conditionType }, i) =>
       invalidBecause(
@@ -128,15 +128,13 @@ export function validateToleration(toleration: Toleration, path: string): Errors
   return errors;
 }
 
-const validateSpreads = (spreads: readonly TopologySpreadConstraint[], path: string): Errors =>
-  spreads.flatMap((spread, i) => {
+function validateSpreads(spreads: readonly TopologySpreadConstraint[], path: string): Errors {
+  const keys = spreads.map((one) => JSON.stringify([one.topologyKey, one.whenUnsatisfiable]));
+  const last = new Map(keys.map((key, i) => [key, i]));
+  return spreads.flatMap((spread, i) => {
     const at = `${path}[${i}]`;
     const { topologyKey, whenUnsatisfiable } = spread;
-    const isRepeated = spreads
-      .slice(i + 1)
-      .some((other) =>
-        sameValue([topologyKey, whenUnsatisfiable], [other.topologyKey, other.whenUnsatisfiable]),
-      );
+    const isRepeated = last.get(keys[i]!) !== i;
     return [
       ...validateSpread(spread, at),
       ...(isRepeated
@@ -149,6 +147,7 @@ const validateSpreads = (spreads: readonly TopologySpreadConstraint[], path: str
         : []),
     ];
   });
+}
 
 function validateSpread(spread: TopologySpreadConstraint, path: string): Errors {
   const { minDomains, whenUnsatisfiable } = spread;

@@ -79,12 +79,11 @@ function validateTolerations(
   spec: Readonly<PodSpec>,
   was: Readonly<PodSpec>,
 ): readonly FieldError[] {
-  const next = spec.tolerations ?? [];
   // Without tolerationSeconds, which may change.
-  const bare = ({ tolerationSeconds: _seconds, ...rest }: Toleration): object => rest;
-  const kept = (was.tolerations ?? []).every((old) =>
-    next.some((toleration) => sameValue(bare(toleration), bare(old))),
-  );
+  const bare = ({ key, operator, value, effect }: Toleration): string =>
+    JSON.stringify([key, operator, value, effect]);
+  const next = new Set(spec.tolerations?.map(bare));
+  const kept = (was.tolerations ?? []).every((old) => next.has(bare(old)));
   if (kept) return [];
   const detail = 'existing toleration can not be modified except its tolerationSeconds';
   return [forbidden('spec.tolerations', detail)];

@@ -4,6 +4,7 @@ import type { Container } from 'kubernetes-types/core/v1.d.ts';
 import { duplicate, required, tooMany } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { oneOf } from '../rules/field-rules.ts';
+import { firstIndex } from '../values/first-index.ts';
 
 type Errors = readonly FieldError[];
 
@@ -51,6 +52,6 @@ function validateResizePolicy(
   return policies.flatMap(({ resourceName, restartPolicy }, i) => [
     ...oneOf(`${path}[${i}].resourceName`, resourceName, ['cpu', 'memory']),
     ...oneOf(`${path}[${i}].restartPolicy`, restartPolicy, ['NotRequired', 'RestartContainer']),
-    ...(names.indexOf(resourceName) < i ? [duplicate(`${path}[${i}]`, resourceName)] : []),
+    ...(firstIndex(names, resourceName) < i ? [duplicate(`${path}[${i}]`, resourceName)] : []),
   ]);
 }

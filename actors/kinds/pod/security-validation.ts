@@ -5,6 +5,7 @@ import { duplicate, forbidden, invalid, required } from '../rules/field-errors.t
 import type { FieldError } from '../rules/field-errors.ts';
 import { oneOf, within } from '../rules/field-rules.ts';
 import { validateDescending } from './path-validation.ts';
+import { firstIndex } from '../values/first-index.ts';
 
 type Errors = readonly FieldError[];
 
@@ -96,7 +97,7 @@ function validateSysctls(sysctls: readonly Sysctl[], path: string): Errors {
       const detail = `must have at most ${SYSCTL_LENGTH} characters and match regex ${SYSCTL.source}`;
       return [invalid(at, name, detail)];
     }
-    return names.indexOf(name) === i ? [] : [duplicate(at, name)];
+    return firstIndex(names, name) === i ? [] : [duplicate(at, name)];
   });
 }
 

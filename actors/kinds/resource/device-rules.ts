@@ -24,6 +24,7 @@ import type {
   OpaqueConfiguration,
 } from './device-kinds.ts';
 import { compileSelector } from './device-selector.ts';
+import { firstIndex } from '../values/first-index.ts';
 
 export type Errors = readonly FieldError[];
 
@@ -58,7 +59,7 @@ export function validateSet<T>(
   const keys = (items ?? []).map(keyOf);
   if (keys.length > limit) return [tooMany(path, keys.length, limit)];
   const twice = keys.flatMap((key, i) =>
-    keys.indexOf(key) < i ? [duplicate(`${path}[${i}]`, key)] : [],
+    firstIndex(keys, key) < i ? [duplicate(`${path}[${i}]`, key)] : [],
   );
   return [...validateList(path, items, limit, validate), ...twice];
 }

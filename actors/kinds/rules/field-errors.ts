@@ -151,8 +151,18 @@ export function formatFieldErrors(errors: readonly FieldError[]): string {
 /** Longer values are shortened in messages. */
 const SHOWN_CHARACTERS = 1_000;
 
+/** Many errors may show the same long list. */
+const shortened = new WeakMap<object, string>();
+
 function show(value: unknown): string {
+  const isObject = typeof value === 'object' && value !== null;
+  const known = isObject ? shortened.get(value) : undefined;
+  if (known !== undefined) return known;
   const text =
     JSON.stringify(typeof value === 'string' ? value.slice(0, SHOWN_CHARACTERS) : value) ?? 'null';
-  return text.length > SHOWN_CHARACTERS ? `${text.slice(0, SHOWN_CHARACTERS)}…` : text;
+  if (text.length <= SHOWN_CHARACTERS) return text;
+  // A copy, since a substring would keep the whole text alive.
+  const short = structuredClone(`${text.slice(0, SHOWN_CHARACTERS)}…`);
+  if (isObject) shortened.set(value, short);
+  return short;
 }

@@ -9,6 +9,7 @@ import type { FieldError } from '../rules/field-errors.ts';
 import { invalidBecause, notNegative, oneOf, within } from '../rules/field-rules.ts';
 import { labelProblems } from '../rules/name-rules.ts';
 import type { PlacementSpec, PlacementStatus } from './placement-fields.ts';
+import { firstIndex } from '../values/first-index.ts';
 
 /** The group of all that Kubernetes does not have. */
 export const SKEIN_GROUP = 'skein.dev';
@@ -111,7 +112,7 @@ function validateZones(zones: readonly string[]): readonly FieldError[] {
   if (zones.length > ZONES_LIMIT) return [tooMany('spec.zones', zones.length, ZONES_LIMIT)];
   return zones.flatMap((zone, i) => {
     const path = `spec.zones[${i}]`;
-    return zones.indexOf(zone) < i
+    return firstIndex(zones, zone) < i
       ? [duplicate(path, zone)]
       : invalidBecause(path, zone, labelProblems(zone));
   });

@@ -7,6 +7,7 @@ import { oneOf, unchanged } from '../rules/field-rules.ts';
 import type { KindDefinition } from '../kind-definition.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import { driverNameProblems } from './driver-name.ts';
+import { firstIndex } from '../values/first-index.ts';
 
 /** With what Kubernetes has added since the types were made. */
 type LaterSpec = CSIDriverSpec & { preventPodSchedulingIfMissing?: boolean };
@@ -104,7 +105,7 @@ function validateDriver({ spec }: Readonly<CSIDriver>): readonly FieldError[] {
     ),
     ...tokenRequests.flatMap(({ audience, expirationSeconds: seconds }, i) => {
       const path = `spec.tokenRequests[${i}]`;
-      const isRepeated = audiences.indexOf(audience) < i;
+      const isRepeated = firstIndex(audiences, audience) < i;
       const errors = isRepeated ? [duplicate(`${path}.audience`, audience)] : [];
       if (seconds === undefined) return errors;
       const at = `${path}.expirationSeconds`;

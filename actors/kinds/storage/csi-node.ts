@@ -8,6 +8,7 @@ import type { KindDefinition } from '../kind-definition.ts';
 import { qualifiedNameProblems, subdomainProblems } from '../rules/name-rules.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import { driverNameProblems } from './driver-name.ts';
+import { firstIndex } from '../values/first-index.ts';
 
 const NODE_ID_LENGTH = 256;
 
@@ -52,7 +53,7 @@ function validateNode({ spec }: Readonly<CSINode>): readonly FieldError[] {
     const path = `spec.drivers[${i}]`;
     return [
       ...validateDriver(driver, path),
-      ...(names.indexOf(driver.name) < i ? [duplicate(`${path}.name`, driver.name)] : []),
+      ...(firstIndex(names, driver.name) < i ? [duplicate(`${path}.name`, driver.name)] : []),
     ];
   });
 }
@@ -71,7 +72,7 @@ function validateDriver(
   for (const [i, key] of topologyKeys.entries()) {
     const at = `${path}.topologyKeys`;
     errors.push(...invalidBecause(at, key, qualifiedNameProblems(key)));
-    if (topologyKeys.indexOf(key) < i) errors.push(duplicate(at, key));
+    if (firstIndex(topologyKeys, key) < i) errors.push(duplicate(at, key));
   }
   return errors;
 }

@@ -4,11 +4,13 @@ import type { StorageClass } from 'kubernetes-types/storage/v1.d.ts';
 import type { TopologySelectorTerm } from 'kubernetes-types/core/v1.d.ts';
 import { duplicate, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
-import { invalidBecause, oneOf, requiredName, sameValue, unchanged } from '../rules/field-rules.ts';
+import { invalidBecause, oneOf, requiredName, unchanged } from '../rules/field-rules.ts';
 import type { KindDefinition } from '../kind-definition.ts';
 import { qualifiedNameProblems, subdomainProblems } from '../rules/name-rules.ts';
 import { ageColumn, column } from '../columns.ts';
 import { validateParameters } from './parameters.ts';
+import { canonicalJson } from '../values/canonical-json.ts';
+import { firstIndex } from '../values/first-index.ts';
 
 /** The annotations that mark the default class, for claims that name none. */
 const DEFAULT_MARKS = [
@@ -78,14 +80,15 @@ export const provisionerProblems = (name: string): readonly string[] =>
 
 function validateStorageClass(storageClass: Readonly<StorageClass>): readonly FieldError[] {
   const { provisioner, parameters, reclaimPolicy, volumeBindingMode } = storageClass;
+  const terms = (storageClass.allowedTopologies ?? []).map((term) => canonicalJson(term));
   return [
     ...requiredName('provisioner', provisioner, provisionerProblems),
     ...validateParameters(parameters, 'parameters'),
     ...oneOf('reclaimPolicy', reclaimPolicy, ['Delete', 'Retain']),
     ...oneOf('volumeBindingMode', volumeBindingMode, ['Immediate', 'WaitForFirstConsumer']),
-    ...(storageClass.allowedTopologies ?? []).flatMap((term, i, terms) => {
+    ...(storageClass.allowedTopologies ?? []).flatMap((term, i) => {
       const path = `allowedTopologies[${i}]`;
-      const isRepeated = terms.slice(0, i).some((other) => sameValue(other, term));
+      const isRepeated = firstIndex(terms, terms[i]) < i;
       const at = `${path}.matchLabelExpressions`;
       return [
         ...validateTerm(term, path),
@@ -99,16 +102,18 @@ function validateStorageClass(storageClass: Readonly<StorageClass>): readonly Fi
 const validateTerm = (
   { matchLabelExpressions = [] }: Readonly<TopologySelectorTerm>,
   path: string,
-): readonly FieldError[] =>
-  matchLabelExpressions.flatMap(({ key, values }, i) => {
+): readonly FieldError[] => {
+  const keys = matchLabelExpressions.map(({ key }) => key);
+  return matchLabelExpressions.flatMap(({ key, values }, i) => {
     const at = `${path}.matchLabelExpressions[${i}]`;
-    const isRepeated = matchLabelExpressions.slice(0, i).some((other) => other.key === key);
+    const isRepeated = firstIndex(keys, key) < i;
     return [
       ...invalidBecause(`${at}.key`, key, qualifiedNameProblems(key)),
       ...(isRepeated ? [duplicate(`${at}.key`, key)] : []),
       ...(values.length === 0 ? [required(`${at}.values`)] : []),
       ...values.flatMap((value, j) =>
-        values.indexOf(value) < j ? [duplicate(`${at}.values[${j}]`, value)] : [],
+        firstIndex(values, value) < j ? [duplicate(`${at}.values[${j}]`, value)] : [],
       ),
     ];
   });
+};

@@ -4,6 +4,7 @@ import type { LabelSelector } from 'kubernetes-types/meta/v1.d.ts';
 import { failed, ok, SkeinError, unreachable } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
 import { labelValueProblems, qualifiedNameProblems } from '../rules/name-rules.ts';
+import { listHas } from './first-index.ts';
 
 /** A condition for one label. */
 export interface LabelRequirement {
@@ -26,9 +27,9 @@ function holds({ key, operator, values }: LabelRequirement, labels: Labels): boo
   const value = Object.hasOwn(labels, key) ? labels[key] : undefined;
   switch (operator) {
     case 'in':
-      return value !== undefined && values.includes(value);
+      return value !== undefined && listHas(values, value);
     case 'not-in':
-      return value === undefined || !values.includes(value);
+      return value === undefined || !listHas(values, value);
     case 'exists':
       return value !== undefined;
     case 'not-exists':

@@ -3,6 +3,7 @@
 import type { Container, ContainerPort, PodSpec } from 'kubernetes-types/core/v1.d.ts';
 import { fractionWarnings } from './amount-warnings.ts';
 import type { Warnings } from './deprecated-names.ts';
+import { firstIndex } from '../values/first-index.ts';
 
 interface Placed {
   readonly container: Container;
@@ -51,16 +52,18 @@ function between({ port }: Port, { port: other, path }: Port): Warnings {
     : [];
 }
 
+/** A port is compared with the first few that have its number, not with all. */
+const ALIKE_LIMIT = 4;
+
 function portWarnings(ports: readonly Port[]): Warnings {
-  const isAlike = ({ port }: Port, { port: other }: Port): boolean =>
-    port.containerPort === other.containerPort &&
-    (port.protocol ?? 'TCP') === (other.protocol ?? 'TCP');
-  const overlaps = ports.flatMap((one, i) =>
-    ports
-      .slice(0, i)
-      .filter((other) => isAlike(one, other))
-      .flatMap((other) => between(one, other).map((words) => `${one.path}: ${words}`)),
-  );
+  const alike = new Map<string, Port[]>();
+  const overlaps = ports.flatMap((one) => {
+    const key = `${one.port.containerPort}/${one.port.protocol ?? 'TCP'}`;
+    const others = alike.get(key) ?? [];
+    if (others.length < ALIKE_LIMIT) alike.set(key, [...others, one]);
+    return others.flatMap((other) => between(one, other).map((words) => `${one.path}: ${words}`));
+  });
+  const portNames = ports.map(({ port }) => port.name);
   const hosts = ports.flatMap(({ port, path }) => {
     const { name = '', containerPort, protocol = 'TCP', hostPort = 0, hostIP = '' } = port;
     if (hostIP === '' || hostPort !== 0) return [];
@@ -68,7 +71,7 @@ function portWarnings(ports: readonly Port[]): Warnings {
     return [`${path}: hostIP set without hostPort: {${fields} HostIP:${hostIP}}`];
   });
   const names = ports.flatMap(({ port: { name = '' }, path }) => {
-    const first = name === '' ? path : ports.find(({ port }) => port.name === name)!.path;
+    const first = name === '' ? path : ports[firstIndex(portNames, name)]!.path;
     if (first === path) return [];
     const use = `services and probes that select ports by name will use ${first}`;
     return [`${path}: duplicate port name "${name}" with ${first}, ${use}`];

@@ -14,6 +14,7 @@ import {
   termWarnings,
 } from './deprecated-names.ts';
 import { volumeWarnings } from './volume-warnings.ts';
+import { firstIndex } from '../values/first-index.ts';
 
 const SYSCTLS = 'non-functional in v1.11+; use the "sysctls" field instead';
 const SECCOMP = 'non-functional in v1.27+; use the "seccompProfile" field instead';
@@ -63,7 +64,7 @@ function placementWarnings(spec: PodSpec, path: string): Warnings {
 
 /** If two items have the same name, the warning is about the second one. */
 const repeated = (names: readonly string[], tell: (name: string, i: number) => string): Warnings =>
-  names.flatMap((name, i) => (names.indexOf(name) < i ? [tell(name, i)] : []));
+  names.flatMap((name, i) => (firstIndex(names, name) < i ? [tell(name, i)] : []));
 
 function seccompWarnings({ metadata }: PodTemplateSpec, spec: PodSpec, path: string): Warnings {
   const without = containersOf(spec, '').filter(

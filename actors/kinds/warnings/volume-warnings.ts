@@ -34,24 +34,33 @@ interface File {
 const filesOf = (
   items: readonly { readonly path: string }[] | undefined,
   source: string,
-): readonly File[] => (items ?? []).map(({ path }) => ({ path: path.replace(/\/+$/, ''), source }));
+): readonly File[] =>
+  (items ?? []).map(({ path }) => ({ path: path.replace(/(?<!\/)\/+$/, ''), source }));
 
 const shown = ({ path, source }: File): string =>
   source === '' ? `"${path}"` : `"${path}" (${source})`;
 
-const overlapsOf = (files: readonly File[]): Warnings =>
-  files.flatMap((one, i) =>
-    files
-      .slice(0, i)
-      .filter(
-        (other) =>
-          one.path !== '' &&
-          other.path !== '' &&
-          (`${one.path}/`.startsWith(`${other.path}/`) ||
-            `${other.path}/`.startsWith(`${one.path}/`)),
-      )
-      .map((other) => `${shown(one)} with ${shown(other)}`),
-  );
+/** More than an answer has room for. */
+const OVERLAPS_LIMIT = 100;
+
+/** The pairs of files of which one is, or is inside, the other, in the order of the list. */
+function overlapsOf(files: readonly File[]): Warnings {
+  // Sorted, a directory is followed at once by all that is inside it.
+  const sorted = files
+    .flatMap(({ path }, index) => (path === '' ? [] : [{ prefix: `${path}/`, index }]))
+    .sort((one, other) => Number(one.prefix > other.prefix) - Number(one.prefix < other.prefix));
+  const pairs: (readonly [number, number])[] = [];
+  for (const [at, { prefix, index }] of sorted.entries()) {
+    for (let next = at + 1; pairs.length < OVERLAPS_LIMIT; next++) {
+      const inner = sorted[next];
+      if (inner?.prefix.startsWith(prefix) !== true) break;
+      pairs.push([Math.max(index, inner.index), Math.min(index, inner.index)]);
+    }
+  }
+  return pairs
+    .sort((one, other) => one[0] - other[0] || one[1] - other[1])
+    .map(([later, earlier]) => `${shown(files[later]!)} with ${shown(files[earlier]!)}`);
+}
 
 function fileWarnings({ name, configMap, secret, downwardAPI, projected }: Volume): Warnings {
   const told = (what: string, files: readonly File[]): Warnings =>
