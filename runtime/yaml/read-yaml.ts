@@ -116,7 +116,7 @@ function countValue(reading: Reading): void {
   const { values, aliasedValues } = reading.limits;
   if (++reading.values > values) throw tooManyValues(values);
   if (reading.open.size > 0 && ++reading.aliasedValues > aliasedValues) {
-    throw tooLarge(`aliases that stand for more than ${aliasedValues} values`);
+    throw invalidYaml(`its aliases stand for more than ${aliasedValues} values`);
   }
   countAliased(reading, 1);
 }

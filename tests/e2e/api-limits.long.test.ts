@@ -96,6 +96,18 @@ describe('the API of a peer with a heap of 256 MB, under long loads', function (
     );
   });
 
+  it('does not keep stored objects parsed that are far larger than their text', async () => {
+    const session = connect(peer.api, peer.credentials);
+    try {
+      await once(session.request({ ':path': `${PARTIES}?watch=1` }).resume(), 'response');
+      // Just short enough for the cache of parsed objects.
+      const free = { list: times(10_000, () => [[]]) };
+      for (let i = 0; i < 300; i++) expectAnswer(await party({ free }, `dense-${i}`), 201);
+    } finally {
+      session.destroy();
+    }
+  });
+
   it('gives the ServiceAccounts of one namespace half of the watches, and doctor names it', async () => {
     const sessions: ClientHttp2Session[] = [];
     let opened = 0;

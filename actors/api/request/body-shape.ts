@@ -128,6 +128,7 @@ export function checkJsonText(text: string, limits: Shape): number {
     if (code === COMMA || (isFirst && !isClosing) || isDocument) values++;
     if (values > limits.values) throw tooManyValues('the body', limits.values);
     isFirst = isOpening;
+    if (isOpening && keys.length >= PATCHED_DEPTH_LIMIT) throw tooDeep('the body', DEPTH_LIMIT);
     if (isOpening) keys.push(0);
     else if (isClosing) keys.pop();
     else if (code === QUOTE) at = endOfString(text, at) - 1;

@@ -16,14 +16,17 @@ export interface ObjectEvent {
   readonly previous?: KubernetesObject;
 }
 
-/** All watchers get the same store entry, so its object is parsed once, and dropped together with the entry. */
-const parsed = new WeakMap<KeyValue, KubernetesObject>();
+/**
+ * All watchers get the same store entry, so its object is parsed once. The reference is weak, since the store keeps
+ * the entry for long, and a parsed object can be twenty times as large.
+ */
+const parsed = new WeakMap<KeyValue, WeakRef<KubernetesObject>>();
 
 function objectOf(kv: KeyValue): KubernetesObject {
-  let object = parsed.get(kv);
+  let object = parsed.get(kv)?.deref();
   if (object === undefined) {
     object = decodeObject(kv);
-    parsed.set(kv, object);
+    parsed.set(kv, new WeakRef(object));
   }
   return object;
 }

@@ -25,23 +25,38 @@ export const parsedObjectsWithin = (memoryBytes: number): number =>
 export interface ObjectCache {
   /** The parsed object, if the cache has it at this revision. */
   readonly get: (key: string, modRevision: number) => Stored<KindId> | undefined;
-  readonly set: (key: string, modRevision: number, object: Stored<KindId>) => void;
+  readonly set: (key: string, modRevision: number, object: Stored<KindId>, text?: string) => void;
   readonly delete: (key: string) => void;
 }
 
 interface Held {
   readonly modRevision: number;
   readonly object: Stored<KindId>;
+  readonly weight: number;
+}
+
+/** A usual object has fewer fields, lists and maps than this. */
+const USUAL_PARTS = 500;
+
+/** How many usual objects a text counts as. A list of empty lists takes twenty times its length when it is parsed. */
+function weightOf(text: string): number {
+  if (text.length < 4 * USUAL_PARTS) return 1;
+  let parts = 0;
+  for (const mark of ':[{') {
+    for (let at = text.indexOf(mark); at >= 0; at = text.indexOf(mark, at + 1)) parts++;
+  }
+  return Math.max(1, parts / USUAL_PARTS, text.length / (2 * PARSED_BYTES));
 }
 
 export function createObjectCache(limit = PARSED_OBJECTS_LIMIT): ObjectCache {
-  const cache = createBoundedCache<Held>(limit);
+  const cache = createBoundedCache<Held>(limit, ({ weight }) => weight);
   return {
     get: (key, modRevision) => {
       const held = cache.get(key);
       return held?.modRevision === modRevision ? held.object : undefined;
     },
-    set: (key, modRevision, object) => cache.set(key, { modRevision, object }),
+    set: (key, modRevision, object, text = '') =>
+      cache.set(key, { modRevision, object, weight: weightOf(text) }),
     delete: cache.delete,
   };
 }

@@ -39,7 +39,7 @@ export function createParsedObjects(parsedMost: number): ParsedObjects {
   const keep = ({ key, value, modRevision }: KeyValue, object: Stored<KindId>): void => {
     // The key of a closed Secret may come at any time.
     if (value.length > LARGE_LENGTH || isClosed(object)) cache.delete(key);
-    else cache.set(key, modRevision, object);
+    else cache.set(key, modRevision, object, value);
   };
 
   const parsed = <K extends KindId>(kv: KeyValue): Stored<K> => {
