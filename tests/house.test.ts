@@ -47,6 +47,7 @@ const folderOf = (path: string): Folder | undefined =>
   order.find((folder) => path.startsWith(`${folder}/`));
 /** Files that only know texts and numbers. They stand below all floors, and import only each other. */
 const plainFiles = new Set([
+  'actors/expressions/pattern-size.ts',
   'actors/expressions/user-pattern.ts',
   'actors/kinds/rules/name-rules.ts',
   'actors/kinds/values/bounded-cache.ts',

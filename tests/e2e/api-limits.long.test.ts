@@ -30,7 +30,7 @@ describe('the API of a peer with a heap of 256 MB, under long loads', function (
   let peer: SmallHeapPeer;
   before(async () => {
     peer = await startSmallHeapPeer();
-    expectAnswer(await peer.ask('POST', DEFINITIONS, definition(version(PARTY as never))), 201);
+    expectAnswer(await peer.ask('POST', DEFINITIONS, definition(version(PARTY))), 201);
   });
   after(() => peer.stop());
   afterEach(async () => expectAnswer(await peer.ask('GET', '/livez'), 200));
