@@ -62,6 +62,7 @@ export const PARTS: readonly Part[] = [
       'e2e/flight',
       'e2e/first-flight',
       'e2e/safe-mode',
+      'e2e/api-limits',
       'e2e/witness',
       'e2e/refusals',
       'e2e/access',

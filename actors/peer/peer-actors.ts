@@ -1,5 +1,6 @@
 // Starts the actors that nodes and witnesses both have: the doctor, the node lifecycle and the duties.
 
+import type { GatewayCounters } from '../api/options.ts';
 import { doctorActor, doctorProtocol } from '../node/doctor/doctor-actor.ts';
 import type { ExtensionMemory } from '../node/doctor/extension-memory.ts';
 import type { DutyDefinition } from '../zone/duties/duty.ts';
@@ -30,6 +31,7 @@ export function spawnActors(
     readonly extensions: ExtensionMemory;
     readonly measuring: Measuring;
     readonly access: PodAccess | undefined;
+    readonly counters: () => GatewayCounters;
   },
 ): void {
   const { system, mesh, store, objects } = parts;
@@ -44,7 +46,8 @@ export function spawnActors(
     ...told.measuring.survey(),
     ...(await surveyWork(name, objects.view, work)),
   });
-  const source = { name, version, mesh, store, survey, extensions: told.extensions };
+  const watches = (): GatewayCounters['watchUse'] => told.counters().watchUse;
+  const source = { name, version, mesh, store, survey, watches, extensions: told.extensions };
   system.spawn(doctorProtocol.path, doctorActor, source, supervision);
   // No other peer marks nodes while this one leads, so these two also run in safe mode, unless they crashed it.
   if (/\b(node-lifecycle|silence)\b/.test(safeMode?.cause ?? '')) return;

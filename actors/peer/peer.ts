@@ -254,7 +254,7 @@ async function compose(
   });
   const { requests, print: metrics } = measuring.exposition;
   if (work !== undefined) spawnWork(options, ports, parts, work, fencing!);
-  spawnActors(options, ports, parts, work, duties, { extensions, measuring, access });
+  spawnActors(options, ports, parts, work, duties, { extensions, measuring, access, counters });
   const { name: node } = options;
   const judge = access?.judge ?? createPolicyJudge(objects.view, node);
   const pods = { view: objects.view, mesh, streams, judge };

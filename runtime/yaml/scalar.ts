@@ -23,7 +23,11 @@ const FRACTION = /^[-+]?(\.[0-9]+|[0-9]+(\.[0-9]*)?)([eE][-+]?[0-9]+)?$/;
 const LARGEST = 2n ** 64n - 1n;
 const SMALLEST = -(2n ** 63n);
 
+/** Longer texts are beyond that range, and BigInt would take long to find that out. */
+const DIGITS_LIMIT = 1_000;
+
 function wholeNumber(text: string): number | undefined {
+  if (text.length > DIGITS_LIMIT) return undefined;
   const [, sign, digits = ''] = WHOLE.exec(text) ?? [];
   if (sign === undefined) return undefined;
   const isOctal = /^0[0-7]/.test(digits);
@@ -36,9 +40,10 @@ function wholeNumber(text: string): number | undefined {
 export function readScalar(text: string): Scalar {
   const word = WORDS.get(text);
   if (word !== undefined) return word;
+  if (!/^[-+.0-9]/.test(text)) return text;
+  if (/^[1-9]\d{0,14}$/.test(text)) return Number(text);
   if (NOT_FINITE.test(text))
     return Number(text.replace(/\.inf/i, 'Infinity').replace(/\.nan/i, 'NaN'));
-  if (!/^[-+.0-9]/.test(text)) return text;
   // If a number begins with a decimal point, underscores are only allowed between digits.
   const digits = text.replaceAll(text.startsWith('.') ? /(?<=\d)_(?=\d)/g : '_', '');
   const whole = wholeNumber(digits);

@@ -1,7 +1,7 @@
 // The limits on scrapes, series and log lines, with real pods on a peer with a heap of 256 MB.
 
 import assert from 'node:assert/strict';
-import { PEER, useSmallHeapPeer } from './small-heap-peer.ts';
+import { PEER, useQueryPeer } from './query-peer.ts';
 import { eventually, insist } from './small-zone.ts';
 import { setTimeout as delay } from 'node:timers/promises';
 
@@ -52,7 +52,7 @@ const exporter = (namespace: string, name: string, what: Export): object =>
   });
 
 describe('limits on metrics and logs, with a heap of 256 MB', () => {
-  const { zone, get, post } = useSmallHeapPeer();
+  const { zone, get, post } = useQueryPeer();
   const apply = (...items: readonly object[]): Promise<unknown> =>
     insist(() =>
       zone.skein(

@@ -2,8 +2,8 @@
 // metrics-limits.long.test.ts.
 
 import assert from 'node:assert/strict';
-import { useSmallHeapPeer } from './small-heap-peer.ts';
-import type { Reply } from './small-heap-peer.ts';
+import { useQueryPeer } from './query-peer.ts';
+import type { Reply } from './query-peer.ts';
 
 interface Limit {
   readonly name: string;
@@ -18,7 +18,7 @@ const times = (count: number, text: string): string[] => Array<string>(count).fi
 const patternOf = (size: number): string => 'a{100}'.repeat(size / 100) + '.'.repeat(size % 100);
 
 describe('limits on queries, with a heap of 256 MB', () => {
-  const { get, post } = useSmallHeapPeer();
+  const { get, post } = useQueryPeer();
   const instant = (query: string): Promise<Reply> => post('query', { query });
   const range = (query: string, steps: number, step = 1): Promise<Reply> =>
     post('query_range', { query, start: '0', end: `${(steps - 1) * step}`, step: `${step}` });
