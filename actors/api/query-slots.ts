@@ -24,10 +24,6 @@ interface Waiter {
   readonly start: (slot: Result<() => void>) => void;
 }
 
-/** All ServiceAccounts of a namespace count as one user, because a namespace can create any number of them. */
-export const chargedUser = (name: string): string =>
-  /^system:serviceaccount:[^:]+/.exec(name)?.[0] ?? name;
-
 export function createQuerySlots({ what, slots, slotsPerUser, clock }: SlotOptions): TakeSlot {
   const running = new Set<Waiter>();
   const waiting = new Set<Waiter>();

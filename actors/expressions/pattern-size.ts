@@ -1,39 +1,50 @@
-// Estimates the size of a regular expression's program before it is compiled: `a{1000}` has 1,000 instructions.
+// Estimates what a regular expression in RE2 syntax costs, before it is compiled: `a{1000}` has 1,000 instructions.
 
-/** A Unicode class has hundreds of ranges. */
-const UNICODE_CLASS_SIZE = 50;
+/** Compiling `\pL` copies a large table. */
+const UNICODE_CLASS_SIZE = 20;
+/** Compiling `(?i)[a-\x{ffff}]` folds each character of the range. */
+const FOLDED_RANGE_SIZE = 1_000;
 
-/** Quoted text, an escape, a character class, a counted repetition with its bounds, or any other character. */
-const TOKEN =
-  /\\Q.*?(?:\\E|$)|\\[pPx]\{[^}]{0,40}\}|\\.|\[\^?\]?(?:\[:\^?[a-z]{1,8}:\]|\\.|[^\]])*\]?|\{(\d+)(?:,(\d*))?\}|./gs;
+/** Flags, a quoted text, an escape, a class, a counted repetition, or one character. Closing brackets may be missing. */
+const TOKENS =
+  /\(\?[a-zA-Z-]*\)|\\Q.*?(?:\\E|$)|\\[pPx]\{[^}]*\}?|\\.|\[\^?\]?(?:\[:\^?\w+:\]|\\.|[^\]\\])*\]?|\{(\d+)(?:,(\d*))?\}|./gs;
 
-/** Close to the number of instructions, and never far below it. */
-export function patternSize(pattern: string): number {
-  /** The sizes of the enclosing groups, up to where the inner one begins. */
-  const outer: number[] = [];
-  let size = 0;
-  /** The size of what a repetition would apply to. */
+export interface PatternSize {
+  /** Matching takes up to so many steps for each character of the text. */
+  readonly instructions: number;
+  /** The instructions, and a surcharge for classes that are slow to compile. */
+  readonly size: number;
+}
+
+const countOf = (text: string, part: RegExp): number => text.match(part)?.length ?? 0;
+
+/** Counting stops above this, which no caller allows. */
+const COUNTED_LIMIT = 1_000_000;
+
+export function patternSize(pattern: string): PatternSize {
+  const isFolded = /\(\?[msU]*i/.test(pattern);
+  /** The instructions before each open group. */
+  const opened: number[] = [];
+  let instructions = 0;
+  /** Those of the item that a repetition would repeat. */
   let last = 0;
-  for (const [token, least, most] of pattern.matchAll(TOKEN)) {
+  let surcharge = countOf(pattern, /\\p/gi) * UNICODE_CLASS_SIZE;
+  for (const [token, least, most] of pattern.matchAll(TOKENS)) {
+    if (token.startsWith('(?') || token === '\\Q\\E') continue;
     if (least !== undefined) {
-      const times = Math.max(1, Number(least), Number(most ?? 0));
-      size += last * (times - 1);
-      last *= times;
-    } else if (token === '(') {
-      outer.push(size);
-      size = 0;
-      last = 0;
-    } else if (token === ')') {
-      last = size + 1;
-      size = (outer.pop() ?? 0) + last;
-    } else if ('*+?'.includes(token)) {
-      size++;
-      last++;
-    } else {
-      const classes = token.split(/\\p/i).length - 1;
-      last = token.startsWith('\\Q') ? token.length : 1 + classes * UNICODE_CLASS_SIZE;
-      size += last;
+      const times = Math.min(COUNTED_LIMIT, Math.max(1, Number(least), Number(most ?? 0)));
+      // Each optional repetition needs a branch.
+      const repeated = times * (most === undefined ? last : last + 1);
+      instructions += repeated - last;
+      last = repeated;
+    } else if (token === '(') opened.push(instructions++);
+    else if (token === ')') last = ++instructions - (opened.pop() ?? 0);
+    else if ('*+?'.includes(token)) [instructions, last] = [instructions + 1, last + 1];
+    else [instructions, last] = [instructions + (token.startsWith('\\Q') ? token.length : 1), 1];
+    if (isFolded && token.startsWith('[') && /\\x|[^ -~]/.test(token)) {
+      surcharge += countOf(token, /-/g) * FOLDED_RANGE_SIZE;
     }
+    if (instructions > COUNTED_LIMIT) break;
   }
-  return outer.reduce((sum, part) => sum + part, size);
+  return { instructions, size: instructions + surcharge };
 }

@@ -85,14 +85,14 @@ function compile(pattern: string, onGrowth: (bytes: number) => void): UserPatter
     const problem = `pattern has ${pattern.length} characters, at most ${PATTERN_LENGTH_LIMIT} are allowed`;
     return { ok: false, problem };
   }
-  if (patternSize(pattern) > PATTERN_SIZE_LIMIT) {
+  const { size } = patternSize(pattern);
+  if (size > PATTERN_SIZE_LIMIT) {
     const problem = `pattern expands to more than ${PATTERN_SIZE_LIMIT} instructions: use smaller repetitions`;
     return { ok: false, problem };
   }
   try {
     const expression = RE2JS.compile(pattern);
-    const programBytes =
-      Math.max(expression.programSize(), patternSize(pattern)) * INSTRUCTION_BYTES;
+    const programBytes = Math.max(expression.programSize(), size) * INSTRUCTION_BYTES;
     onGrowth(programBytes);
     let reported = 0;
     const test = (text: string): boolean => {

@@ -1,10 +1,13 @@
 // A regular expression that a whole label value must match, and the work that matching takes.
 
+import { patternSize } from '../expressions/pattern-size.ts';
 import { userPattern, type UserPattern } from '../expressions/user-pattern.ts';
-import { PATTERN_SIZE_LIMIT, PATTERNS_TOO_LARGE, patternSize } from './pattern-size.ts';
 import type { QueryBudget } from './query-budget.ts';
 import { QuestionError } from './question-error.ts';
 
+/** For the `size` of all regular expressions in one request. */
+export const PATTERN_SIZE_LIMIT = 5_000;
+export const PATTERNS_TOO_LARGE = `the regular expressions are too large, the limit is ${PATTERN_SIZE_LIMIT} instructions together: shorten them, or repeat less with {n}`;
 /** Characters times instructions, for one series. A match cannot be paused. */
 export const MATCH_LIMIT = 3_000_000;
 /** The work to compile one instruction. */

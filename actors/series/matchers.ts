@@ -2,7 +2,7 @@
 
 import { labelPattern, matchWork } from './label-pattern.ts';
 import { labelValue, METRIC_NAME, type Labels } from './labels.ts';
-import { patternSize } from './pattern-size.ts';
+import { patternSize } from '../expressions/pattern-size.ts';
 import type { QueryBudget } from './query-budget.ts';
 
 export interface Matcher {

@@ -28,6 +28,8 @@ export interface ParsedYaml {
 /** Also accepts the line ends of old Macs and of mainframes. */
 const LINE_END = /\r\n?|\u0085/g;
 
+/** The byte-order mark at the start of a later document, as joining files from Windows leaves it. */
+const DOCUMENT_MARK = /\ufeff(?<=^---.*\n\ufeff)|^\ufeff(?=---)/gm;
 /** Characters that do not occur in text, but in binary files. */
 const CONTROL = /[^\P{Cc}\t\n]|[\ufffe\uffff]/u;
 
@@ -60,7 +62,7 @@ function parse(text: string, valuesLimit: number): ParsedYaml | YAMLException {
 
 /** Throws `invalid` or `too-large`. Lines at the left margin are only indented if the text cannot be parsed otherwise. */
 export function parseYaml(given: string, valuesLimit: number): ParsedYaml {
-  const text = given.replaceAll(LINE_END, '\n');
+  const text = given.replaceAll(LINE_END, '\n').replaceAll(DOCUMENT_MARK, '');
   const control = text.search(CONTROL);
   if (control >= 0) {
     const code = text.charCodeAt(control).toString(16).padStart(4, '0');

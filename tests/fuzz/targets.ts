@@ -26,6 +26,7 @@ import { fillTemplate } from '../../cli/json-path/evaluation.ts';
 import { parseTemplate, TemplateError } from '../../cli/json-path/template.ts';
 import { readYaml, SkeinError } from '../../runtime/index.ts';
 import { deploymentManifest } from '../actors/kinds/plain-manifests.ts';
+import { withoutPauses } from '../actors/node/metrics/store-fixture.ts';
 
 export interface FuzzTarget {
   readonly run: (input: Buffer) => void;
@@ -103,7 +104,7 @@ export const FUZZ_TARGETS: Readonly<Record<string, FuzzTarget>> = {
       const table = openTable(head, 'web', [], false);
       // The second reading takes the fast path for known series.
       for (const text of [input.toString(), input.toString()]) {
-        readExported(text, table, (series) => head.texts[series]!, 100);
+        withoutPauses(readExported(text, table, (series) => head.texts[series]!, 100));
       }
       readDescriptions(input.toString());
     },

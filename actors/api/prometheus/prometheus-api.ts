@@ -15,7 +15,8 @@ import {
 import { OverloadError, QuestionError } from '../../series/question-error.ts';
 import { parseSelectors } from '../../series/syntax/parser.ts';
 import type { GatewayOptions } from '../options.ts';
-import { chargedUser, createQuerySlots, type TakeSlot } from '../query-slots.ts';
+import { tenantOf } from '../flow/tenant.ts';
+import { createQuerySlots, type TakeSlot } from '../query-slots.ts';
 import type { ApiRequest, ApiResponse, User } from '../request/api-request.ts';
 import { text } from '../request/api-request.ts';
 import { methodNotAllowed, noSuchPath } from '../status.ts';
@@ -273,7 +274,7 @@ export async function answerPrometheus(
   }
   const readable = readableSeries(objects.view, authorization.authorize, user);
   const form = formOfQuestion(request);
-  const charged = chargedUser(user.name);
+  const charged = tenantOf(user.name);
   const asked = { options, source, user, charged, form, readable, nowMs: clock.wallMs() };
   try {
     return await answerAt(asked, path.slice(PROMETHEUS_ROOT.length));

@@ -4,7 +4,8 @@ import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
 import { userPattern } from '../../expressions/user-pattern.ts';
 import { parseLabelSelector } from '../../kinds/values/label-selectors.ts';
-import { PATTERN_SIZE_LIMIT, PATTERNS_TOO_LARGE, patternSize } from '../../series/pattern-size.ts';
+import { patternSize } from '../../expressions/pattern-size.ts';
+import { PATTERN_SIZE_LIMIT, PATTERNS_TOO_LARGE } from '../../series/label-pattern.ts';
 import { readLineTime } from './found-line.ts';
 import type { LogQuestion } from './log-question.ts';
 

@@ -4,6 +4,7 @@
 // ones are no longer recorded. Series that have ended stay in the head for a while: they count against new series, and
 // never displace live ones.
 
+import { fairShare } from '../../kinds/values/fair-share.ts';
 import { labelValue } from '../../series/labels.ts';
 import { NO_VALUE } from '../../series/leaf.ts';
 import { weightOf } from './store/series-head.ts';
@@ -48,17 +49,6 @@ interface Account {
   weight: number;
   dropped: number;
   readonly offered: Offered[];
-}
-
-/** The most that any one may use so that all fit into `capacity`. Infinite if all demands fit. */
-export function fairShare(demands: readonly number[], capacity: number): number {
-  let left = capacity;
-  for (const [at, demand] of demands.toSorted((a, b) => a - b).entries()) {
-    const share = left / (demands.length - at);
-    if (demand > share) return share;
-    left -= demand;
-  }
-  return Infinity;
 }
 
 /** Drops new series, the last offered first. */

@@ -1,5 +1,6 @@
 // The budget of the proxy's configuration: what objects cost in entries, and which of them fit. Pure.
 
+import { fairShare } from '../../kinds/values/fair-share.ts';
 import type { RouteOwner, RouteProblem } from './http-routes.ts';
 
 export const TOTAL_ENTRIES_LIMIT = 100_000;
@@ -32,17 +33,6 @@ export interface Budget {
   readonly refused: ReadonlySet<Expense>;
   readonly problems: readonly RouteProblem[];
   readonly usage: readonly NamespaceUsage[];
-}
-
-/** The max-min fair share: the largest cap under which all demands together fit into `total`. Infinity if they fit anyway. */
-export function fairShare(demands: readonly number[], total: number): number {
-  let left = total;
-  for (const [i, demand] of demands.toSorted((a, b) => a - b).entries()) {
-    const share = Math.floor(left / (demands.length - i));
-    if (demand > share) return share;
-    left -= demand;
-  }
-  return Infinity;
 }
 
 /**

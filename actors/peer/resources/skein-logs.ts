@@ -4,7 +4,8 @@ import { Readable } from 'node:stream';
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 import type { Clock, Result } from '../../../runtime/index.ts';
 import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
-import { chargedUser, createQuerySlots } from '../../api/query-slots.ts';
+import { tenantOf } from '../../api/flow/tenant.ts';
+import { createQuerySlots } from '../../api/query-slots.ts';
 import type { LogQuestion } from '../../node/logs/log-question.ts';
 import { readLogQuery } from '../../node/logs/log-query.ts';
 import type { LogQuery } from '../../node/logs/log-query.ts';
@@ -52,7 +53,7 @@ function searchHandler({ view, logSearch, clock }: LogsParts): ExtraResource['ha
     }
     // Who may read nothing costs the machines nothing, and learns nothing of them.
     const asked = scope.value.length === 0 ? [] : node === undefined ? nodes : [node];
-    const slot = await takeSlot(chargedUser(user.name));
+    const slot = await takeSlot(tenantOf(user.name));
     if (!slot.ok) return slot;
     const found = await logSearch
       .search({ ...question, scope: scope.value }, asked, node)

@@ -9,7 +9,7 @@ import {
   type ValueType,
 } from './expression.ts';
 import { functionNames, parameterOf, signatureOf } from './signatures.ts';
-import { patternSize } from '../pattern-size.ts';
+import { patternSize } from '../../expressions/pattern-size.ts';
 
 const comparisons = ['==', '!=', '<', '<=', '>', '>='];
 const setOperators = ['and', 'or', 'unless'];

@@ -3,7 +3,7 @@
 import type { Steps } from '../leaf.ts';
 import { errorAt } from '../question-error.ts';
 import { tokensOf, type Token } from './tokens.ts';
-import { PATTERN_SIZE_LIMIT, PATTERNS_TOO_LARGE } from '../pattern-size.ts';
+import { PATTERN_SIZE_LIMIT, PATTERNS_TOO_LARGE } from '../label-pattern.ts';
 
 /** How many operators, calls and parentheses a question may have. It also bounds how deep they nest. */
 const PARTS_LIMIT = 500;

@@ -4,7 +4,6 @@ import assert from 'node:assert/strict';
 import { createLargeRequests } from '../../../actors/api/flow/large-requests.ts';
 import { uncovered } from '../../../actors/api/authorization/rule-covering.ts';
 import { createWatchCount } from '../../../actors/api/watch/watch-count.ts';
-import { patternSize } from '../../../actors/expressions/pattern-size.ts';
 import { cachedPatternBytes, userPattern } from '../../../actors/expressions/user-pattern.ts';
 import { createObjects } from '../../../actors/objects/store/object-store.ts';
 import { readYaml, readYamlContent, yamlPieces } from '../../../runtime/index.ts';
@@ -76,10 +75,7 @@ describe('the cost of requests', () => {
     assert.equal(covering.type === 'judged' && covering.missing.length, 101);
   });
 
-  it('knows the size of a pattern before compiling it, and bounds the cache by bytes', () => {
-    assert.equal(patternSize('a{1000}'), 1_000);
-    assert.equal(patternSize('(a{10}[)(]){2,50}'), 600);
-    assert.equal(patternSize(String.raw`\{1000}`), 6);
+  it('bounds the cache of patterns by bytes', () => {
     for (let i = 0; i < 30; i++) assert.ok(userPattern(`${i}${'[ab]{1000}'.repeat(4)}`).ok);
     assert.ok(cachedPatternBytes() > 8 * MIB && cachedPatternBytes() <= 16 * MIB);
   });

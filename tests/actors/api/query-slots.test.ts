@@ -1,7 +1,8 @@
 // Slots for expensive queries are divided between users.
 
 import assert from 'node:assert/strict';
-import { chargedUser, createQuerySlots } from '../../../actors/api/query-slots.ts';
+import { tenantOf } from '../../../actors/api/flow/tenant.ts';
+import { createQuerySlots } from '../../../actors/api/query-slots.ts';
 import type { Result } from '../../../runtime/index.ts';
 
 function world() {
@@ -49,7 +50,7 @@ describe('slots for queries', () => {
   });
 
   it('count the ServiceAccounts of a namespace as one user', () => {
-    assert.equal(chargedUser('system:serviceaccount:shop:web'), 'system:serviceaccount:shop');
-    assert.equal(chargedUser('carol'), 'carol');
+    assert.equal(tenantOf('system:serviceaccount:shop:web'), 'namespace shop');
+    assert.equal(tenantOf('carol'), 'user carol');
   });
 });

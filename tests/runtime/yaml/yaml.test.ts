@@ -148,3 +148,11 @@ function sorted(value: unknown): unknown {
   const entries = Object.entries(value).sort(([one], [other]) => (one < other ? -1 : 1));
   return Object.fromEntries(entries.map(([key, inner]) => [key, sorted(inner)]));
 }
+
+describe('files that were joined', () => {
+  it('may each begin with a byte-order mark', () => {
+    for (const text of ['a: 1\r\n---\r\n\ufeffb: 2\r\n', 'a: 1\n\ufeff---\nb: 2\n']) {
+      assert.deepEqual(readYaml(text), { ok: true, value: [{ a: 1 }, { b: 2 }] });
+    }
+  });
+});

@@ -3,7 +3,7 @@
 //   host --hosts--> site --with the path: exact, prefix--> section --> its servers
 //   a host with patterns or conditions has its routes as lines instead, in their order
 
-import { fairShare } from '../../../objects/ingress/budget.ts';
+import { fairShare } from '../../../kinds/values/fair-share.ts';
 import type {
   Certificate,
   Door,

@@ -3,7 +3,8 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { RE2JS } from 're2js';
-import { PATTERN_SIZE_LIMIT, patternSize } from '../../../actors/series/pattern-size.ts';
+import { patternSize } from '../../../actors/expressions/pattern-size.ts';
+import { PATTERN_SIZE_LIMIT } from '../../../actors/series/label-pattern.ts';
 
 function compiledSize(pattern: string): number {
   try {
