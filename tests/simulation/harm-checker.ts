@@ -1,4 +1,4 @@
-// Checks that no container is stopped without a cause: by a user, an expired lease, or a node that stayed silent.
+// Checks that no container is stopped without a cause: by a user, an expired lease, a shutdown, or a node that stayed silent.
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { findCondition } from '../../actors/kinds/meta/conditions.ts';
@@ -64,7 +64,10 @@ export function checkHarm(cluster: Cluster, wrong: (what: string) => void): () =
 
   cluster.onContainer((machine, { id, podUid, exit }, { name }) => {
     if (exit === undefined || !SIGNALLED.includes(exit.exitCode)) return;
-    const { containers } = cluster.members().find((one) => one.name === machine)?.machine ?? {};
+    const member = cluster.members().find((one) => one.name === machine);
+    // A machine that shuts down stops all its single writers, also the local ones.
+    if (member?.life?.isShutdown === true && exit.reason === 'DeadlineExceeded') return;
+    const { containers } = member?.machine ?? {};
     if (exit.reason === 'ContainerStatusUnknown' || containers?.hasLostSandbox(podUid) !== false)
       return;
     const what = `container ${id} of pod ${name} was stopped at ${Math.round(simulation.nowMs())} ms`;
