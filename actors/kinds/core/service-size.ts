@@ -10,15 +10,19 @@ const COMBINATIONS_LIMIT = 20_000;
 const SOURCE_RANGES_ANNOTATION = 'service.beta.kubernetes.io/load-balancer-source-ranges';
 
 /** The annotation counts where the field is empty, as in Kubernetes. */
-export function sourceRangeTexts({ metadata, spec }: Readonly<Service>): readonly string[] {
-  const ranges = spec?.loadBalancerSourceRanges ?? [];
+export function sourceRangeTexts(
+  metadata: Service['metadata'],
+  ranges: readonly string[] = [],
+): readonly string[] {
   const annotated = metadata?.annotations?.[SOURCE_RANGES_ANNOTATION];
   return ranges.length > 0 ? ranges : (annotated?.match(/[^,\s]+/g) ?? []);
 }
 
-const combinationsOf = (service: Readonly<Service>): number =>
-  (service.spec?.ports?.length ?? 0) *
-  ((service.spec?.externalIPs?.length ?? 0) + sourceRangeTexts(service).length);
+function combinationsOf({ metadata, spec }: Readonly<Service>): number {
+  const { ports = [], externalIPs = [], loadBalancerSourceRanges } = spec ?? {};
+  const sources = sourceRangeTexts(metadata, loadBalancerSourceRanges);
+  return ports.length * (externalIPs.length + sources.length);
+}
 
 /** A stored Service that is above the limit may stay as large as it is. */
 export function validateServiceSize(

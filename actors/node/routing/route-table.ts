@@ -153,8 +153,8 @@ const addressesOf = (texts: readonly string[]): readonly string[] => [
   ...new Set(texts.flatMap((text) => canonicalAddress(text) ?? [])),
 ];
 
-function sourceRangesOf(service: Stored<'Service'>): readonly string[] {
-  const texts = sourceRangeTexts(service);
+function sourceRangesOf({ metadata, spec }: Stored<'Service'>): readonly string[] {
+  const texts = sourceRangeTexts(metadata, spec?.loadBalancerSourceRanges);
   const sources = widestRanges(texts);
   // An empty list admits everybody, so one that cannot be read must not become empty.
   return sources.length === 0 && texts.length > 0 ? [NOBODY] : sources;
