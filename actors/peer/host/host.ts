@@ -230,6 +230,8 @@ async function run(prepared: Prepared): Promise<HostedPeer> {
   try {
     const serving = await serveApi(prepared, admission, peer);
     server = serving;
+    // What follows waits for a quorum, and a peer that is stopped meanwhile has not crashed.
+    crashRecord.ready();
     const { store } = peer;
     const { cluster } = admission;
     const renewTls = (): void => serving.replaceCertificate(tlsOf(prepared, admission, peer));
@@ -289,7 +291,6 @@ async function run(prepared: Prepared): Promise<HostedPeer> {
     release();
     throw error;
   }
-  crashRecord.ready();
   if (safeMode !== undefined) {
     const over = new SkeinError('stopped', 'safe mode is over', { reason: 'safe-mode' });
     stops.push(clock.setTimer(safeMode.retryAfterMs, () => end(over)).cancel);

@@ -10,7 +10,7 @@ const ESSENTIAL = /^(mesh|zone-log)(\/\S+)?$/;
 
 /** Stored while a peer runs, and removed when it stops cleanly. */
 export interface RunRecord {
-  /** `stable` is a minute after `ready`. `retry`: safe mode was stopped cleanly, and a normal start follows. */
+  /** `ready`: the API is up; `stable`: a minute later. `retry`: safe mode is over, and a normal start follows. */
   readonly phase: 'starting' | 'ready' | 'stable' | 'safe' | 'retry';
   /** The crashes in a row before this run. */
   readonly crashes: number;
@@ -48,7 +48,7 @@ export function nextRun(last: RunRecord | undefined, evidence: CrashEvidence): R
   const isCertain = error !== undefined || last.phase === 'starting';
   if (!isCertain && processing === '') return fresh;
   const known = [processing && `while processing ${processing}`, error && `with: ${error}`];
-  const cause = known.filter(Boolean).join(', ') || 'before it was ready';
+  const cause = known.filter(Boolean).join(', ') || 'before its API was up';
   const crashes = isCertain || cause === last.cause ? last.crashes + 1 : 1;
   return { phase: crashes >= CRASHES_LIMIT ? 'safe' : 'starting', crashes, cause };
 }
