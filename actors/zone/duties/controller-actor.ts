@@ -13,8 +13,10 @@ import type { Controller, Moment, Plan } from './controller.ts';
 import type { DutyDefinition, DutyNeed, Fence } from './duty.ts';
 import { WORK_SUPERVISION, fenceCompare, workName } from './duty.ts';
 import { isMadeInVain, lawfulPlan } from './lawful-plan.ts';
-import { failureNotes, noteWrites, refusalNotes } from './notes.ts';
+import { noteWrites, refusalNotes } from './notes.ts';
+import { HALVINGS_LIMIT } from './plan-size.ts';
 import { repeatableRandom } from './repeatable-random.ts';
+import { failurePlan, recoveryWrites } from './sync-failure.ts';
 import type { WorkQueue } from './work-queue.ts';
 import { createWorkQueue } from './work-queue.ts';
 
@@ -48,6 +50,8 @@ interface ControllerState {
   readonly queue: WorkQueue;
   /** The keys whose writes wait for webhooks. */
   readonly waiting: Set<string>;
+  /** For each key that has work left, how many of its plans were too large. */
+  readonly tooLarge: Map<string, number>;
   readonly wake: () => void;
   readonly awake: () => void;
   readonly unsubscribe: () => void;
@@ -79,7 +83,15 @@ function start(args: ControllerArguments, ctx: ControllerContext): ControllerSta
     stopObjects();
     stopRecords?.();
   };
-  return { args, queue, waiting: new Set(), wake, unsubscribe, awake: () => (isAwake = false) };
+  return {
+    args,
+    queue,
+    waiting: new Set(),
+    tooLarge: new Map(),
+    wake,
+    unsubscribe,
+    awake: () => (isAwake = false),
+  };
 }
 
 function requeue(key: string, delayMs: number, ctx: ControllerContext): void {
@@ -177,12 +189,13 @@ function reportFailure(
   why: string,
   ctx: ControllerContext,
 ): void {
-  const notes = failureNotes(controller, key, why, objects.view);
   const moment = { nowMs: ctx.clock.wallMs(), random: ctx.random };
-  const writes = noteWrites(objects.view, notes, controller.name, moment);
-  if (writes.length === 0) return;
+  const { writes, notes = [] } = failurePlan(controller, key, why, objects.view, moment.nowMs);
   const also = { compare: [fenceCompare(fence)], success: [] };
-  void objects.write(writes, also, { type: 'duty', duty: controller.name });
+  // The object may be too large for one more condition, so its Event is written apart.
+  for (const some of [writes, noteWrites(objects.view, notes, controller.name, moment)]) {
+    if (some.length > 0) void objects.write(some, also, { type: 'duty', duty: controller.name });
+  }
 }
 
 function work(state: ControllerState, ctx: ControllerContext): void {
@@ -198,8 +211,11 @@ function work(state: ControllerState, ctx: ControllerContext): void {
     const nowMs = ctx.clock.wallMs();
     const random = repeatableRandom(ctx.random);
     const decide: Decide = (refusedPods) => {
-      const moment = { nowMs, random: random(), refusedPods };
-      return lawfulPlan(controller.reconcile(objects.view, key, moment), objects.view, nowMs);
+      const moment = { nowMs, random: random(), refusedPods, tooLarge: state.tooLarge.get(key) };
+      const plan = lawfulPlan(controller.reconcile(objects.view, key, moment), objects.view, nowMs);
+      if (!isEmpty(plan)) return plan;
+      state.tooLarge.delete(key);
+      return { ...plan, writes: recoveryWrites(controller, key, objects.view) };
     };
     const plan = decideOrReport(state, key, decide, ctx);
     if (plan === undefined) continue;
@@ -228,7 +244,11 @@ function written(
     const isOld = code === 'conflict' || code === 'not-found';
     if (isOld) ctx.log.debug('decided from an old revision', { key, delayMs });
     else ctx.log.warn('a plan was not written', { key, code, why: error, delayMs });
-    if (code === 'too-large') reportFailure(state, key, error, ctx);
+    if (code === 'too-large') {
+      const count = (state.tooLarge.get(key) ?? 0) + 1;
+      state.tooLarge.set(key, count);
+      if (count > HALVINGS_LIMIT) reportFailure(state, key, error, ctx);
+    }
     state.queue.done(key);
     requeue(key, delayMs, ctx);
   }

@@ -40,6 +40,8 @@ export interface Moment {
   readonly random: Random;
   /** The uids of new pods that webhooks or policies refused when this was decided before, with the reason. */
   readonly refusedPods?: ReadonlyMap<string, string> | undefined;
+  /** How many plans for this key were too large for a transaction since it last had nothing to do. */
+  readonly tooLarge?: number | undefined;
 }
 
 export interface Controller {

@@ -5,8 +5,7 @@ import type { SkeinError } from '../../../runtime/index.ts';
 import { controllerOf } from '../../kinds/meta/meta.ts';
 import { recordEvent } from '../../objects/event-recording.ts';
 import type { ObjectView, ObjectWrite } from '../../objects/objects.ts';
-import { parseWorkKey } from './controller.ts';
-import type { Controller, Moment, Note } from './controller.ts';
+import type { Moment, Note } from './controller.ts';
 
 /** Returns the writes that record `notes`, without those that repeat too fast. */
 export function noteWrites(
@@ -50,21 +49,4 @@ export function refusalNotes(
   if (about === undefined) return [];
   const aboutKind = found === undefined ? refused.kind : ownerKind!;
   return [{ kind: aboutKind, about, type: 'Warning', reason: REASONS[type], message }];
-}
-
-/** What to tell when a controller cannot process a key: about the first object of its kinds that has this name. */
-export function failureNotes(
-  { name: controller, kinds }: Controller,
-  key: string,
-  why: string,
-  view: ObjectView,
-): readonly Note[] {
-  const { namespace, name } = parseWorkKey(key);
-  const message = `the controller ${controller} cannot process this object: ${why}`;
-  for (const kind of kinds === 'all' ? [] : kinds) {
-    const about = view.get(kind, namespace, name);
-    if (about !== undefined)
-      return [{ kind, about, type: 'Warning', reason: 'FailedSync', message }];
-  }
-  return [];
 }

@@ -4,9 +4,10 @@ import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { Compare, Transaction } from '../../../consensus/index.ts';
 import { assert } from '../../../runtime/index.ts';
 import type { Note } from '../duties/controller.ts';
-import { PLAN_LIMIT } from '../duties/plan-size.ts';
+import { BURST_BYTES, PLAN_LIMIT, sizeOf } from '../duties/plan-size.ts';
 import { bindTransaction, unchangedRecord } from '../../objects/allocation.ts';
-import { withCondition } from '../../kinds/meta/conditions.ts';
+import { findCondition, withCondition } from '../../kinds/meta/conditions.ts';
+import type { Condition } from '../../kinds/meta/conditions.ts';
 import { timestamp } from '../../kinds/meta/meta.ts';
 import type { ObjectWrite } from '../../objects/objects.ts';
 import { objectKey, storeKey } from '../../objects/store/object-keys.ts';
@@ -36,8 +37,13 @@ export interface Parcel {
 
 const GANG_REASON = 'All pods of its Job start together or none. ';
 
-function withRefusal(pod: Pod, message: string, nominated: string, nowMs: number): Pod {
-  const next = { type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message };
+function withRefusal(
+  pod: Pod,
+  why: Pick<Condition, 'reason' | 'message'>,
+  nominated: string,
+  nowMs: number,
+): Pod {
+  const next = { type: 'PodScheduled', status: 'False', ...why };
   const conditions = withCondition(pod.status?.conditions, next, timestamp(nowMs));
   const { nominatedNodeName: _before, ...status } = pod.status ?? {};
   return {
@@ -96,13 +102,28 @@ const join = (a: Parcel, b: Parcel): Parcel => ({
   notes: [...a.notes, ...b.notes],
 });
 
-const operationsOf = ({ writes, notes, also }: Parcel): number =>
-  writes.length + notes.length + also.compare.length;
+/** A parcel has pods of all namespaces, so one namespace's large pods must not make it too large. */
+const fits = ({ pods, writes, notes, also }: Parcel, bytes = BURST_BYTES): boolean =>
+  writes.length + notes.length + also.compare.length <= PLAN_LIMIT &&
+  pods.reduce((sum, { pod }) => sum + sizeOf(pod), 0) <= bytes;
+
+/** Joins neighbours as long as they fit into a transaction, with at most `limit` pods. */
+function joined(parcels: readonly Parcel[], limit: number): readonly Parcel[] {
+  const result: Parcel[] = [];
+  for (const parcel of parcels) {
+    const last = result.at(-1);
+    const both = last && join(last, parcel);
+    if (both !== undefined && both.pods.length <= limit && fits(both))
+      result[result.length - 1] = both;
+    else result.push(parcel);
+  }
+  return result;
+}
 
 /** Binds only the first pods, if all of them are too many for one transaction. */
 function bindSome(node: NodeView, placed: readonly Placed[], nowMs: number): Parcel {
   const parcel = bindNode(node, placed, nowMs);
-  if (placed.length === 1 || operationsOf(parcel) <= PLAN_LIMIT) return parcel;
+  if (placed.length === 1 || fits(parcel)) return parcel;
   return bindSome(node, placed.slice(0, placed.length >> 1), nowMs);
 }
 
@@ -118,18 +139,11 @@ export function bindings(
   nowMs: number,
 ): readonly Parcel[] {
   const byNode = placedByNode(decisions);
-  const parcels: Parcel[] = [];
-  for (const one of view.nodes) {
-    const placed = byNode.get(one.traits.name);
-    if (placed === undefined) continue;
-    const parcel = bindSome(one, placed, nowMs);
-    const last = parcels.at(-1);
-    const joined = last === undefined ? undefined : join(last, parcel);
-    if (joined !== undefined && joined.pods.length <= limit && operationsOf(joined) <= PLAN_LIMIT) {
-      parcels[parcels.length - 1] = joined;
-    } else parcels.push(parcel);
-  }
-  return parcels;
+  const parcels = view.nodes.flatMap((node) => {
+    const placed = byNode.get(node.traits.name);
+    return placed === undefined ? [] : [bindSome(node, placed, nowMs)];
+  });
+  return joined(parcels, limit);
 }
 
 function placedByNode(decisions: readonly Decision[]): ReadonlyMap<string, readonly Placed[]> {
@@ -161,7 +175,7 @@ export function bindingsTogether(
   if (parcels.length === 0) return [];
   const { notes, ...whole } = parcels.reduce(join);
   const binding: Parcel = { ...whole, notes: [], laterNotes: notes };
-  return operationsOf(binding) <= PLAN_LIMIT ? [binding] : bindings(view, decisions, limit, nowMs);
+  return fits(binding, 2 * BURST_BYTES) ? [binding] : bindings(view, decisions, limit, nowMs);
 }
 
 /** So many nodes that are not ready are compared before others end: one that has just come back may have room. */
@@ -189,7 +203,7 @@ function refusal(decision: Unplaced, nowMs: number): Parcel | undefined {
   const isKnown = known?.status === 'False' && known.message === message;
   const isNews = !isKnown || (pod.status?.nominatedNodeName ?? '') !== nominated;
   if (!isNews && !hasVictims(decision)) return undefined;
-  const object = withRefusal(pod, message, nominated, nowMs);
+  const object = withRefusal(pod, { reason: 'Unschedulable', message }, nominated, nowMs);
   return {
     pods: [pending],
     writes: [{ type: 'update', kind: 'Pod', object }],
@@ -204,17 +218,26 @@ export function refusals(
   limit: number,
   nowMs: number,
 ): readonly Parcel[] {
-  const parcels: Parcel[] = [];
-  for (const decision of decisions) {
-    if (decision.type === 'placed' || hasVictims(decision)) continue;
-    const parcel = refusal(decision, nowMs);
-    if (parcel === undefined) continue;
-    const last = parcels.at(-1);
-    if (last !== undefined && last.pods.length < limit) {
-      parcels[parcels.length - 1] = join(last, parcel);
-    } else parcels.push(parcel);
-  }
-  return parcels;
+  const parcels = decisions.flatMap((decision) =>
+    decision.type === 'placed' || hasVictims(decision) ? [] : (refusal(decision, nowMs) ?? []),
+  );
+  return joined(parcels, limit);
+}
+
+/** Says that the scheduler cannot process this pod; nothing if the pod says so already. */
+export function schedulerError(pod: Pod, why: string, nowMs: number): readonly Parcel[] {
+  const message = `the scheduler cannot process this pod: ${why}`;
+  if (findCondition(pod.status?.conditions, 'PodScheduled')?.message === message) return [];
+  const object = withRefusal(pod, { reason: 'SchedulerError', message }, '', nowMs);
+  const also = { compare: [], success: [] };
+  const note = {
+    kind: 'Pod',
+    about: pod,
+    type: 'Warning',
+    reason: 'FailedScheduling',
+    message,
+  } as const;
+  return [{ pods: [], writes: [{ type: 'update', kind: 'Pod', object }], also, notes: [note] }];
 }
 
 /**

@@ -24,13 +24,11 @@ import { isPodActive } from '../../kinds/pod/pod-status.ts';
 import { runtimeHandlerOf } from '../../objects/runtime-handler.ts';
 import { sameTraits } from './cluster-view.ts';
 import type { Parcel } from './binding.ts';
-import { hasBegun, missingPods } from './batch/gangs.ts';
 import { createJobQueue } from './batch/job-queue.ts';
 import type { Order, Turn } from './batch/job-queue.ts';
 import { createHoldings, zoneAmounts } from './batch/shares.ts';
 import type { Holdings } from './batch/shares.ts';
 import { inTurn } from './batch/turns.ts';
-import { bindings, bindingsTogether, preemptions, refusals } from './binding.ts';
 import { createClusterReader } from './cluster-reader.ts';
 import type { ClusterReader } from './cluster-reader.ts';
 import type { ClusterView } from './cluster-view.ts';
@@ -38,15 +36,15 @@ import { createCensus } from './company/census.ts';
 import { isPending, pendingPod } from './demand.ts';
 import type { PendingPod } from './demand.ts';
 import { createPodQueue } from './pod-queue.ts';
-import { schedule, scheduleTogether } from './schedule.ts';
+import { planRound } from './round.ts';
 import type { Decision } from './schedule.ts';
 import { addPod, jobChanged } from './waiting-lines.ts';
 import type { Lines } from './waiting-lines.ts';
 
 /** The most pods that are decided from one view. */
 export const BATCH_LIMIT = 512;
-/** About how many pods one transaction binds. */
-const PARCEL_LIMIT = 60;
+/** How many pods of a batch a crash report names. */
+const NAMED_LIMIT = 3;
 const NAME = 'scheduler';
 
 /** Pods may wait for changes of any of these, which are rare. */
@@ -243,23 +241,6 @@ function takeNext(
     : lines.jobs.take(BATCH_LIMIT);
 }
 
-function decide(
-  { args }: SchedulerState,
-  { keys, gang }: Turn,
-  view: () => ClusterView,
-  random: SchedulerContext['random'],
-): { readonly decisions: readonly Decision[]; readonly isTogether: boolean } {
-  const pods = keys
-    .flatMap((key) => pendingPodAt(args.objects.view, key))
-    .filter(({ pod }) => isPending(pod));
-  const isTogether = gang !== undefined && !hasBegun(view(), gang);
-  if (pods.length === 0 || (isTogether && missingPods(view(), gang) > 0)) {
-    return { decisions: [], isTogether };
-  }
-  const decisions = (isTogether ? scheduleTogether : schedule)(view(), pods, random);
-  return { decisions, isTogether };
-}
-
 function work(state: SchedulerState, ctx: SchedulerContext): SchedulerState {
   state.awake();
   if (state.writing > 0) return state;
@@ -276,8 +257,16 @@ function work(state: SchedulerState, ctx: SchedulerContext): SchedulerState {
   if (nextMs < Infinity) ctx.after('due', Math.max(1, nextMs - restMs), { type: 'due' });
   const turn = takeNext(state, restMs, view);
   if (turn.keys.length === 0) return state;
-  const { decisions, isTogether } = decide(state, turn, view, ctx.random);
+  const { isCareful } = state;
+  const input = { objects: args.objects.view, cluster: view, random: ctx.random, isCareful };
+  const what = turn.keys.slice(0, NAMED_LIMIT).join(', ');
+  const { decisions, parcels, failures } = ctx.processing(what, () => planRound(input, turn));
   const refused = decisions.filter(({ type }) => type === 'unplaced').map(({ pending }) => pending);
+  for (const { pod, error } of failures) {
+    const { message: why, stack } = error;
+    ctx.log.error('the scheduler failed on a pod', { key: keyOf({ pod }), why, stack });
+    if (jobOf(pod) === undefined) lines.others.rest(keyOf({ pod }), pod, restMs);
+  }
   for (const decision of decisions) {
     if (decision.type === 'placed') continue;
     // A pod that others made room for is tried as soon as they have ended, however often it failed before.
@@ -285,16 +274,12 @@ function work(state: SchedulerState, ctx: SchedulerContext): SchedulerState {
     rest(state, decision.pending, restMs);
   }
   if (turn.isOfJobs) {
-    lines.jobs.settle(restMs, decisions.filter(isProgress).length, refused.map(keyOf));
+    lines.jobs.settle(
+      restMs,
+      decisions.filter(isProgress).length,
+      [...refused, ...failures].map(keyOf),
+    );
   }
-  const limit = state.isCareful ? 1 : PARCEL_LIMIT;
-  const parcels = [
-    ...(isTogether
-      ? bindingsTogether(view(), decisions, limit, nowMs)
-      : bindings(view(), decisions, limit, nowMs)),
-    ...refusals(decisions, PARCEL_LIMIT, nowMs),
-    ...preemptions(view(), decisions, nowMs),
-  ];
   const sent = new Set(parcels.flatMap((parcel) => parcel.pods));
   for (const { type, pending } of decisions) {
     if (type === 'placed' && !sent.has(pending)) addPod(lines, args.objects.view, pending.pod);
@@ -304,7 +289,7 @@ function work(state: SchedulerState, ctx: SchedulerContext): SchedulerState {
   return { ...state, writing: parcels.length, isCareful: false };
 }
 
-const keyOf = ({ pod: { metadata } }: PendingPod): string =>
+const keyOf = ({ pod: { metadata } }: Pick<PendingPod, 'pod'>): string =>
   workKey(metadata?.namespace, metadata?.name);
 
 /** Whether the pod has room, or will have it as soon as others have ended for it. */

@@ -9,6 +9,7 @@ import { parseStoreKey } from '../../../objects/store/object-keys.ts';
 import { namespaceOf } from '../../../objects/zones/authored.ts';
 import { fenceCompare } from '../../duties/duty.ts';
 import type { Fence } from '../../duties/duty.ts';
+import { BURST_BYTES, sizeOf } from '../../duties/plan-size.ts';
 import type { Step } from './copy-step.ts';
 import { stepOf } from './copy-step.ts';
 import type { Change } from './feed.ts';
@@ -82,8 +83,10 @@ export function createWriter({ store, objects, clock, fence }: WriterParts): Wri
         count += 1;
         continue;
       }
+      const isLarge = next.writes.some(({ object }) => sizeOf(object) > BURST_BYTES);
       // Quotas and addresses are counted from what is written.
-      const isAlone = next.isFirst === true || next.writes.length > 1 || next.compare.length > 0;
+      const isAlone =
+        isLarge || next.isFirst === true || next.writes.length > 1 || next.compare.length > 0;
       const isEmpty = step.writes.length + step.success.length === 0;
       const size = (one: Step): number =>
         one.writes.length + Math.max(one.success.length, one.compare.length);

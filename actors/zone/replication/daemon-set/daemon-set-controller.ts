@@ -4,7 +4,7 @@ import type { DaemonSet } from 'kubernetes-types/apps/v1.d.ts';
 import type { Node, Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { Controller, Moment, Note, Plan } from '../../duties/controller.ts';
 import { keysSelecting, NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
-import { PLAN_LIMIT } from '../../duties/plan-size.ts';
+import { burstSize, PLAN_LIMIT, takeBurst } from '../../duties/plan-size.ts';
 import { matchesLabels, selectorOf } from '../../../kinds/values/label-selectors.ts';
 import { controllerOf } from '../../../kinds/meta/meta.ts';
 import { controllerReference } from '../../../kinds/meta/owner-reference.ts';
@@ -152,8 +152,8 @@ function plan(
   const hash = revisions.update.metadata?.labels?.[HASH_LABEL] ?? '';
   const found = placesOf(view, set, pods, hash, nowMs);
   const step = nextStep(set, found);
-  const ended = step.end.slice(0, BURST_LIMIT);
-  const wanted = step.create.slice(0, BURST_LIMIT).map((node) => {
+  const ended = takeBurst(step.end, BURST_LIMIT, moment);
+  const wanted = step.create.slice(0, burstSize(set, BURST_LIMIT, moment)).map((node) => {
     const pod = newDaemonPod(set, node, hash, moment);
     const failed = ended.find((one) => one.status?.phase === 'Failed' && targetNode(one) === node);
     return failed === undefined ? pod : succeeding(pod, failed);
@@ -173,7 +173,7 @@ function plan(
       ? []
       : pods.flatMap((pod) => podAvailability(pod, minReadySeconds, nowMs).inMs ?? [])),
     ...(made.refusal === undefined ? [] : [LOOK_AGAIN_MS]),
-    ...(Math.max(step.end.length, step.create.length) > BURST_LIMIT ? [0] : []),
+    ...(ended.length < step.end.length || wanted.length < step.create.length ? [0] : []),
   ];
   const failure: Note[] =
     made.refusal === undefined
@@ -216,9 +216,11 @@ export function reconcileDaemonSet(view: ObjectView, key: string, moment: Moment
   const reference = controllerReference('DaemonSet', set);
   const { owned, changed } = claim(set, reference, selector, candidatesOf(view, 'Pod', set));
   if (changed.length === 0) return plan(view, set, owned, moment);
-  const writes = changed
-    .slice(0, BURST_LIMIT)
-    .map((object): ObjectWrite => ({ type: 'update', kind: 'Pod', object }));
+  const writes = takeBurst(changed, BURST_LIMIT, moment).map((object): ObjectWrite => ({
+    type: 'update',
+    kind: 'Pod',
+    object,
+  }));
   return { writes };
 }
 

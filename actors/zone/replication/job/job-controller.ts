@@ -7,7 +7,7 @@ import type { Job } from 'kubernetes-types/batch/v1.d.ts';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { Controller, Moment, Plan } from '../../duties/controller.ts';
 import { keysSelecting, NO_PLAN } from '../../duties/controller.ts';
-import { burstOf } from '../../duties/plan-size.ts';
+import { burstOf, burstSize } from '../../duties/plan-size.ts';
 import { isEnding, withFinalizer, withoutFinalizer } from '../../../objects/finalizers.ts';
 import type { ObjectChange, ObjectView, ObjectWrite } from '../../../objects/objects.ts';
 import type { KubernetesObject, Stored } from '../../../kinds/kinds.ts';
@@ -71,11 +71,12 @@ function advance(
   const verdict = verdictOf(job, pods, progress, nowMs);
   const namespace = view.get('Namespace', '', job.metadata?.namespace ?? '');
   const isOver = verdict !== undefined || isEnding(job) || isEnding(namespace ?? {});
+  const limit = burstSize(job, BURST_LIMIT, moment);
   const step: JobStep = isOver
     ? { end: verdict === undefined ? [] : pods.filter(isPodActive), create: [] }
-    : nextStep(job, pods, progress, BURST_LIMIT, nowMs);
-  const changes = changePods(job, pods, step.end, progress, verdict, BURST_LIMIT, nowMs);
-  const room = changes.hasMore ? 0 : BURST_LIMIT - changes.writes.length;
+    : nextStep(job, pods, progress, limit, nowMs);
+  const changes = changePods(job, pods, step.end, progress, verdict, limit, nowMs);
+  const room = changes.hasMore ? 0 : limit - changes.writes.length;
   const wanted = step.create.slice(0, room).map((seat) => newJobPod(job, seat, moment));
   const created = createPods(view, wanted, moment);
 

@@ -5,7 +5,7 @@ import type { Node, Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { Compare, Store, StoreView } from '../../../../consensus/index.ts';
 import type { Controller, Moment, Note, Plan } from '../../duties/controller.ts';
 import { NO_PLAN } from '../../duties/controller.ts';
-import { PLAN_LIMIT } from '../../duties/plan-size.ts';
+import { PLAN_LIMIT, takeBurst } from '../../duties/plan-size.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import { allocationKey, hasRoom } from '../../../objects/allocation.ts';
 import { evictionPolicy, evictionPolicyKey } from '../../../objects/eviction-policy.ts';
@@ -36,7 +36,7 @@ import { datedNode } from './tolerance.ts';
  * The most pods that are evicted together; the rest follows at once. A transaction must also have space for changes to
  * as many other pods, and for an Event about each.
  */
-const BURST_LIMIT = PLAN_LIMIT / 4;
+const BURST_LIMIT = PLAN_LIMIT / 2;
 /** The end of a lease does not change any object, so it is checked this often while something waits for it. */
 const LEASE_LOOK_MS = 200;
 
@@ -85,8 +85,9 @@ export function reconcileEviction(
   view: ObjectView,
   records: StoreView,
   name: string,
-  { nowMs }: Moment,
+  moment: Moment,
 ): Plan {
+  const { nowMs } = moment;
   const pods = view.podsOnNode(name);
   if (pods.length === 0) return NO_PLAN;
   const node = view.get('Node', '', name);
@@ -99,9 +100,9 @@ export function reconcileEviction(
     .map((pod) => fateOf(pod, situation));
   const unattended = fates.filter(({ pod }) => isUnattended(pod, node));
   const attended = fates.filter(({ pod }) => !isUnattended(pod, node));
-  const first = planUnattended(name, node, unattended, records, nowMs);
+  const first = planUnattended(name, node, unattended, records, moment);
   const plan =
-    first.writes.length > 0 || node === undefined ? first : askToEnd(node, attended, nowMs);
+    first.writes.length > 0 || node === undefined ? first : askToEnd(node, attended, moment);
   const nextMs = Math.min(
     ...fates.map(({ changesInMs }) => changesInMs),
     ...[first, plan].map(({ requeueAfterMs }) => requeueAfterMs ?? Infinity),
@@ -113,25 +114,25 @@ export function reconcileEviction(
 const isDue = ({ action }: PodFate): boolean => action === 'evict';
 
 /** The node's peer is alive, so it ends the pods and releases their resources. */
-function askToEnd(node: Node, fates: readonly PodFate[], nowMs: number): Plan {
+function askToEnd(node: Node, fates: readonly PodFate[], moment: Moment): Plan {
+  const { nowMs } = moment;
   const due = fates.filter(isDue).map(({ pod }) => pod);
   const staying = fates.filter((fate) => !isDue(fate));
   const pods = staying.map(({ pod }) => pod);
   const dated = due.length === 0 ? datedNode(node, pods, timestamp(nowMs)) : undefined;
   if (dated !== undefined) return { writes: [{ type: 'update', kind: 'Node', object: dated }] };
-  const burst = due.slice(0, BURST_LIMIT);
   const back = staying.flatMap((fate) =>
     changed(fate.pod, noLongerAwaiting(withFate(fate, nowMs))),
   );
   const message = 'Taint manager: deleting due to NoExecute taint';
   const evicted = (pod: Pod): Pod => disrupted(pod, 'DeletionByTaintManager', message, nowMs);
+  const deletions = due.map((pod) => podDeletion(evicted(pod), nowMs));
+  const writes = takeBurst([...deletions, ...back], BURST_LIMIT, moment);
+  const burst = due.filter((_, at) => writes.includes(deletions[at]!));
   return {
-    writes: [
-      ...burst.map((pod) => podDeletion(evicted(pod), nowMs)),
-      ...back.slice(0, BURST_LIMIT),
-    ],
+    writes,
     notes: burst.map((pod) => evictionNote(pod, node.metadata?.name ?? '')),
-    requeueAfterMs: Math.max(due.length, back.length) > BURST_LIMIT ? 0 : undefined,
+    requeueAfterMs: writes.length < due.length + back.length ? 0 : undefined,
   };
 }
 
@@ -144,15 +145,15 @@ function planUnattended(
   node: Node | undefined,
   fates: readonly PodFate[],
   records: StoreView,
-  nowMs: number,
+  moment: Moment,
 ): Plan {
   if (fates.length === 0) return NO_PLAN;
+  const { nowMs } = moment;
   const isOff = isDeclaredOff(node);
   const judged = fates
     .filter(isDue)
     .map(({ pod }) => ({ pod, certainty: fenceCertainty(pod, name, records, isOff) }));
   const gone = judged.filter(({ certainty }) => certainty === 'ended').map(({ pod }) => pod);
-  const burst = gone.slice(0, BURST_LIMIT);
   const waiting = judged.flatMap(({ pod, certainty }) => {
     if (certainty === 'ended') return [];
     const next = unready(awaitingFence(pod, name, certainty, nowMs), nowMs);
@@ -163,23 +164,25 @@ function planUnattended(
   const staying = fates
     .filter((fate) => !isDue(fate))
     .flatMap((fate) => changed(fate.pod, unready(withFate(fate, nowMs), nowMs)));
-  const updates = [...waiting, ...staying];
+  const deletions = gone.map((pod): ObjectWrite => ({
+    type: 'delete',
+    kind: 'Pod',
+    object: lostWithNode(pod, nowMs),
+  }));
+  const all = [...deletions, ...waiting, ...staying];
+  const writes = takeBurst(all, BURST_LIMIT, moment);
+  const burst = gone.filter((_, at) => writes.includes(deletions[at]!));
   const released = releasePods(records, name, burst.map(uidOf));
   const reliesOnLease = !isOff && burst.some((pod) => isSingleWriter(pod) && !isPodTerminal(pod));
   const isLeased = judged.some(({ certainty }) => certainty === 'lease');
-  const hasMore = Math.max(gone.length, updates.length) > BURST_LIMIT;
+  const hasMore = writes.length < all.length;
   return {
-    writes: [
-      ...burst.map((pod): ObjectWrite => ({
-        type: 'delete',
-        kind: 'Pod',
-        object: lostWithNode(pod, nowMs),
-      })),
-      ...updates.slice(0, BURST_LIMIT),
-    ],
+    writes,
     notes: [
       ...burst.map((pod) => evictionNote(pod, name)),
-      ...waiting.slice(0, BURST_LIMIT).flatMap(({ object }) => waitingNote(object as Pod)),
+      ...waiting
+        .filter((one) => writes.includes(one))
+        .flatMap(({ object }) => waitingNote(object as Pod)),
     ],
     also: {
       compare: [

@@ -5,6 +5,7 @@ import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { randomUuid } from '../../../../runtime/index.ts';
 import type { Controller, Moment, Note, Plan } from '../../duties/controller.ts';
 import { keysSelecting, NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
+import { burstSize, takeBurst } from '../../duties/plan-size.ts';
 import {
   controllerOf,
   generatedName,
@@ -107,7 +108,7 @@ function scale(
   const superseded = live.filter(isSuperseded);
   const missing = replicas - active.length;
   if (missing > 0) {
-    const room = Math.min(Math.max(0, missing - lingering), BURST_LIMIT);
+    const room = Math.min(Math.max(0, missing - lingering), burstSize(set, BURST_LIMIT, moment));
     const fresh = Array.from({ length: room }, () => newPod(found, moment));
     const wanted = asReplacements(fresh, superseded, active);
     const { pods: created, writes, refusal } = createPods(view, wanted, moment);
@@ -119,10 +120,8 @@ function scale(
   }
   const order = new Set([...redundantPods(active), ...deletionOrder(active, active)]);
   // Superseded pods beyond the replicas would not stay even if their nodes returned.
-  const gone = [...[...order].slice(0, -missing), ...superseded.slice(replicas)].slice(
-    0,
-    BURST_LIMIT,
-  );
+  const surplus = [...[...order].slice(0, -missing), ...superseded.slice(replicas)];
+  const gone = takeBurst(surplus, BURST_LIMIT, moment);
   const going = new Set(gone);
   return {
     pods: active.filter((pod) => !going.has(pod)),
@@ -153,7 +152,7 @@ export function reconcileReplicas(
   );
   // Ownership is written first. Otherwise, after a lost race, the set would delete another owner's pod.
   if (changed.length > 0) {
-    const first = changed.slice(0, BURST_LIMIT);
+    const first = takeBurst(changed, BURST_LIMIT, moment);
     return { writes: first.map((object) => ({ type: 'update', kind: 'Pod', object })) };
   }
   const isEnding = set.metadata?.deletionTimestamp !== undefined;

@@ -4,7 +4,7 @@ import type { StatefulSet } from 'kubernetes-types/apps/v1.d.ts';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { Controller, Moment, Note, Plan } from '../../duties/controller.ts';
 import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
-import { PLAN_LIMIT } from '../../duties/plan-size.ts';
+import { burstOf, burstSize, PLAN_LIMIT, takeBurst } from '../../duties/plan-size.ts';
 import { matchesLabels, selectorOf } from '../../../kinds/values/label-selectors.ts';
 import { findCondition } from '../../../kinds/meta/conditions.ts';
 import { controllerOf, parseTimestamp } from '../../../kinds/meta/meta.ts';
@@ -114,7 +114,9 @@ function make(
   const { name: own, namespace = 'default' } = set.metadata ?? {};
   const notes: Note[] = [];
   const wanted: Pod[] = [];
+  const limit = burstSize(set, ordinals.length, moment);
   for (const ordinal of ordinals) {
+    if (wanted.length === limit) break;
     const name = memberName(set, ordinal);
     if (view.get('Pod', namespace, name) !== undefined) {
       const why = `create Pod ${name} in StatefulSet ${own} failed: a pod of that name belongs to somebody else`;
@@ -177,10 +179,10 @@ function plan(
     ? []
     : all.flatMap((pod) => claimWrites(view, set, pod, isCondemned(pod), moment));
   // The claims alone fill a transaction, so they are written first, and the pods once these exist.
-  if (claims.length > CLAIMS_LIMIT) {
-    return { writes: claims.slice(0, CLAIMS_LIMIT), requeueAfterMs: 0 };
-  }
-  const ended = pods.filter((pod) => step.end.includes(ordinalOf(set, pod)!));
+  const firstClaims = takeBurst(claims, CLAIMS_LIMIT);
+  if (firstClaims.length < claims.length) return { writes: firstClaims, requeueAfterMs: 0 };
+  const ending = pods.filter((pod) => step.end.includes(ordinalOf(set, pod)!));
+  const ended = takeBurst(ending, ending.length, moment);
   const status = setStatus(set, all, revisions, nowMs);
   const isNews = !sameJson(status, set.status);
   const waits = pods
@@ -227,7 +229,7 @@ export function reconcileStatefulSet(view: ObjectView, key: string, moment: Mome
     candidates,
   );
   if (changed.length > 0) {
-    return { writes: changed.map((object) => ({ type: 'update', kind: 'Pod', object })) };
+    return burstOf(changed.map((object) => ({ type: 'update', kind: 'Pod', object })));
   }
   return plan(view, set, owned, moment);
 }

@@ -47,6 +47,25 @@ describe('scheduling/scheduler-actor', () => {
     assert.equal(cluster.pods()[0]?.spec?.nodeName, 'three');
   });
 
+  it('binds the other pods of a batch when it throws on one, which says why', async () => {
+    const cluster = await createCluster(1, ['one']);
+    const { objects } = cluster.eye();
+    const writes = ['a', 'bad', 'c'].map((name) => {
+      const spec = {
+        ...big('100m').template.spec,
+        ...(name === 'bad' && { topologySpreadConstraints: 5 as never }),
+      };
+      const object = { metadata: { name, namespace: 'default', uid: name }, spec };
+      return { type: 'create', kind: 'Pod', object } as const;
+    });
+    void objects.write(writes);
+    await cluster.until('the others run', () => cluster.readyPods().length === 2, 1_000);
+    const [condition] = objects.view.get('Pod', 'default', 'bad')?.status?.conditions ?? [];
+    assert.deepEqual([condition?.status, condition?.reason], ['False', 'SchedulerError']);
+    const event = objects.view.list('Event').find(({ reason }) => reason === 'FailedScheduling');
+    assert.equal(event?.involvedObject.name, 'bad');
+  });
+
   it('binds a waiting pod as soon as another one leaves', async () => {
     const cluster = await createCluster(2, ['one']);
     await cluster.create('Deployment', testDeployment('first', 1, big('3', 'first')));

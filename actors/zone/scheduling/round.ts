@@ -1,0 +1,94 @@
+// One round of the scheduler: from the keys of waiting pods to decisions and transactions. A pod that throws is left out.
+
+import type { Random } from '../../../runtime/index.ts';
+import type { Stored } from '../../kinds/kinds.ts';
+import type { ObjectView } from '../../objects/objects.ts';
+import { runtimeHandlerOf } from '../../objects/runtime-handler.ts';
+import { parseWorkKey } from '../duties/controller.ts';
+import { hasBegun, missingPods } from './batch/gangs.ts';
+import type { Turn } from './batch/job-queue.ts';
+import { bindings, bindingsTogether, preemptions, refusals, schedulerError } from './binding.ts';
+import type { Parcel } from './binding.ts';
+import type { ClusterView } from './cluster-view.ts';
+import { isPending, pendingPod } from './demand.ts';
+import { schedule, scheduleTogether } from './schedule.ts';
+import type { Decision } from './schedule.ts';
+
+/** About how many pods one transaction binds. */
+const PARCEL_LIMIT = 60;
+
+export interface RoundInput {
+  readonly objects: ObjectView;
+  readonly cluster: () => ClusterView;
+  readonly random: Random;
+  /** Whether each node gets a transaction of its own. */
+  readonly isCareful: boolean;
+}
+
+export interface PodFailure {
+  readonly pod: Stored<'Pod'>;
+  readonly error: Error;
+}
+
+export interface Round {
+  readonly decisions: readonly Decision[];
+  readonly parcels: readonly Parcel[];
+  readonly failures: readonly PodFailure[];
+}
+
+type Pods = readonly Stored<'Pod'>[];
+
+const NOTHING: Round = { decisions: [], parcels: [], failures: [] };
+
+function decide(input: RoundInput, pods: Pods, gang: Turn['gang']): Round {
+  if (pods.length === 0) return NOTHING;
+  const view = input.cluster();
+  const { nowMs } = view;
+  const isTogether = gang !== undefined && !hasBegun(view, gang);
+  if (isTogether && missingPods(view, gang) > 0) return NOTHING;
+  const pending = pods.map((pod) => pendingPod(pod, runtimeHandlerOf(pod, input.objects)));
+  const decisions = (isTogether ? scheduleTogether : schedule)(view, pending, input.random);
+  const limit = input.isCareful ? 1 : PARCEL_LIMIT;
+  const parcels = [
+    ...(isTogether ? bindingsTogether : bindings)(view, decisions, limit, nowMs),
+    ...refusals(decisions, PARCEL_LIMIT, nowMs),
+    ...preemptions(view, decisions, nowMs),
+  ];
+  return { decisions, parcels, failures: [] };
+}
+
+/** The pods that make a decision throw, found by bisection. A gang fails as a whole. */
+function failuresAmong(input: RoundInput, pods: Pods, gang: Turn['gang']): readonly PodFailure[] {
+  try {
+    decide(input, pods, gang);
+    return [];
+  } catch (thrown) {
+    const error = thrown instanceof Error ? thrown : new Error(String(thrown));
+    const half = pods.length >> 1;
+    const halves = half === 0 || gang !== undefined ? [] : [pods.slice(0, half), pods.slice(half)];
+    const found = halves.flatMap((some) => failuresAmong(input, some, gang));
+    return found.length > 0 ? found : pods.map((pod) => ({ pod, error }));
+  }
+}
+
+export function planRound(input: RoundInput, { keys, gang }: Turn): Round {
+  const pods = keys.flatMap((key) => {
+    const { namespace, name } = parseWorkKey(key);
+    const pod = input.objects.get('Pod', namespace, name);
+    return pod !== undefined && isPending(pod) ? [pod] : [];
+  });
+  try {
+    return decide(input, pods, gang);
+  } catch {
+    const failures = failuresAmong(input, pods, gang);
+    const failed = new Set(failures.map(({ pod }) => pod));
+    const { decisions, parcels } = decide(
+      input,
+      pods.filter((pod) => !failed.has(pod)),
+      gang,
+    );
+    const { nowMs } = input.cluster();
+    const errors = failures.flatMap(({ pod, error }) => schedulerError(pod, error.message, nowMs));
+    return { decisions, parcels: [...parcels, ...errors], failures };
+  }
+}
