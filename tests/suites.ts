@@ -29,6 +29,7 @@ export const PARTS: readonly Part[] = [
       'simulation/silent-nodes',
       'simulation/writer-leases',
       'simulation/starved-peers',
+      'actors/api/list-cost',
       'actors/zone/admission/thirteen-months',
       'mesh/membership/simulated-lives',
       'mesh/membership/simulated-mesh',

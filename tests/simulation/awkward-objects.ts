@@ -103,7 +103,7 @@ const IDENTIFYING = new Set([
 ]);
 
 /** A copy of a list's item that differs from the other copies. */
-function numbered(value: unknown, n: number, key = ''): unknown {
+export function numbered(value: unknown, n: number, key = ''): unknown {
   if (Array.isArray(value)) return value;
   if (typeof value === 'object' && value !== null) {
     return Object.fromEntries(Object.entries(value).map(([k, v]) => [k, numbered(v, n, k)]));
@@ -158,17 +158,33 @@ export interface Awkward {
   readonly object: { readonly metadata: { readonly name: string } };
 }
 
-/** The valid object, then with each of its own numbers at the largest value, then with random changes. Some are invalid. */
-export function awkwardObjects(
-  names: ServedKind['names'],
-  namespace: string,
-  { count, listSize }: { readonly count: number; readonly listSize: number },
-): readonly Awkward[] {
+/** Every list gets `size` items. Only the first item of a list has long lists itself. */
+export function withAllListsGrown(value: unknown, size: number): unknown {
+  if (Array.isArray(value)) {
+    const more = Array.from({ length: value.length && size - 1 }, (_, n) =>
+      numbered(value[0], n + 1),
+    );
+    return [...value.map((item) => withAllListsGrown(item, size)), ...more];
+  }
+  if (typeof value !== 'object' || value === null) return value;
+  return Object.fromEntries(Object.entries(value).map(([k, v]) => [k, withAllListsGrown(v, size)]));
+}
+
+/** A valid object with many of its lists. */
+export function richObject(names: ServedKind['names'], namespace: string): Awkward['object'] {
   const text = JSON.stringify(RICH[names.kind] ?? goodObject(names));
   const good = JSON.parse(
     text.replaceAll('"namespace":"default"', `"namespace":"${namespace}"`),
   ) as { metadata?: object };
-  const plain = { ...good, metadata: { name: 'web', labels, ...good.metadata } };
+  const metadata = { name: 'web', labels, ...good.metadata };
+  return { ...good, metadata };
+}
+
+/** The valid object, then with each of its own numbers at the largest value, then with random changes. Some are invalid. */
+export function awkwardObjects(
+  plain: Awkward['object'],
+  { count, listSize }: { readonly count: number; readonly listSize: number },
+): readonly Awkward[] {
   const all = changesOf(plain, [], listSize);
   const extremes = all.filter(({ path, size }) => size === LARGEST && !path.includes('template'));
   const possible = fc.constantFrom(...all);

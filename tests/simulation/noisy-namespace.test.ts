@@ -1,12 +1,15 @@
-// Large and awkward objects of every built-in kind cost bounded work, and another namespace is still served.
+// Large and awkward objects of every served kind cost bounded work, and another namespace is still served.
 
 import { deepEqual, ok } from 'node:assert/strict';
 import { builtInKinds } from '../../actors/kinds/served-kinds.ts';
-import type { ServedKind } from '../../actors/kinds/served-kinds.ts';
+import { collectionPath } from '../actors/api/good-objects.ts';
+import { DEFINITIONS } from '../actors/api/definition-fixture.ts';
+import { GEESE } from '../actors/kinds/custom/sample-definitions.ts';
 import { call } from './api-client.ts';
 import type { ApiAnswer, ApiCall } from './api-client.ts';
-import { awkwardObjects } from './awkward-objects.ts';
+import { awkwardObjects, richObject } from './awkward-objects.ts';
 import { watchLines } from './checkers.ts';
+import { DEFINED_KINDS, SHARED_GATEWAY } from './defined-kinds.ts';
 import { raiseScene } from './scene.ts';
 import type { Scene } from './scene.ts';
 import { createDeployment } from './steady-workloads.ts';
@@ -14,6 +17,8 @@ import { createDeployment } from './steady-workloads.ts';
 /** Objects of each kind. More, by hand: SKEIN_SEEDS=100 */
 const COUNT = Number(process.env['SKEIN_SEEDS'] ?? 2);
 const LIST_SIZE = 500;
+/** Most lists of the Gateway API may have 16 items. */
+const DEFINED_LIST_SIZE = 15;
 /** How long an object stays, in virtual time, and what it may cost meanwhile. */
 const STAY_MS = 1_500;
 const WRITES_LIMIT = 3_000;
@@ -22,14 +27,6 @@ const STEPS_LIMIT = 100_000;
 const CPU_LIMIT_MS = 10_000;
 
 const NAMESPACES = '/api/v1/namespaces';
-
-function pathOf(
-  { group, version, plural, namespaced }: ServedKind['names'],
-  namespace: string,
-): string {
-  const root = group === '' ? `/api/${version}` : `/apis/${group}/${version}`;
-  return `${root}${namespaced ? `/namespaces/${namespace}` : ''}/${plural}`;
-}
 
 describe('a namespace with large and awkward objects', () => {
   let scene: Scene;
@@ -41,6 +38,7 @@ describe('a namespace with large and awkward objects', () => {
       watchLines(cluster, (text) => void wrongs.push(text)),
     );
     await scene.ask(createDeployment('shop', replicas));
+    await scene.ask({ method: 'POST', path: DEFINITIONS, body: GEESE });
   });
 
   async function send(asked: ApiCall): Promise<ApiAnswer> {
@@ -81,8 +79,19 @@ describe('a namespace with large and awkward objects', () => {
     return status < 300;
   }
 
-  const served = builtInKinds.all;
-  for (const [index, { names }] of served.entries()) {
+  const served = [
+    ...builtInKinds.all.map(({ names }) => ({ names, object: undefined })),
+    ...DEFINED_KINDS,
+  ];
+
+  it('is tried with every kind of the zone', () => {
+    const named = (kinds: readonly Pick<(typeof served)[number], 'names'>[]): Set<string> =>
+      new Set(kinds.map(({ names }) => `${names.plural}.${names.group}`));
+    deepEqual(named(served), named(scene.view().kinds().all));
+  });
+
+  for (const [index, kind] of served.entries()) {
+    const { names } = kind;
     it(`does not disturb others with ${names.plural} of ${names.group}/${names.version}`, async () => {
       const namespace = `noisy-${index}`;
       await scene.ask({
@@ -97,12 +106,26 @@ describe('a namespace with large and awkward objects', () => {
         path: `${NAMESPACES}/${namespace}/resourcequotas`,
         body: quota,
       });
-      const path = pathOf(names, namespace);
-      for (const { object, changes } of awkwardObjects(names, namespace, {
-        count: COUNT,
-        listSize: LIST_SIZE,
-      })) {
-        const isStored = await assertBounded(path, object, `${names.kind} ${changes}`);
+      const path = collectionPath(names, namespace);
+      if (names.plural.endsWith('routes')) {
+        const body = { ...SHARED_GATEWAY.object, metadata: { name: 'shared' } };
+        await scene.ask({
+          method: 'POST',
+          path: collectionPath(SHARED_GATEWAY.names, namespace),
+          body,
+        });
+      }
+      const variants =
+        kind.object === undefined
+          ? awkwardObjects(richObject(kind.names, namespace), { count: COUNT, listSize: LIST_SIZE })
+          : awkwardObjects(
+              { ...kind.object, metadata: { name: 'web' } },
+              { count: COUNT, listSize: DEFINED_LIST_SIZE },
+            );
+      for (const { object, changes } of variants) {
+        const isStored = await assertBounded(path, object, `${names.plural} ${changes}`);
+        if (kind.object !== undefined)
+          ok(isStored || changes !== '', 'the plain object is refused');
         if (!isStored) continue;
         await assertOtherIsServed();
         await send({

@@ -27,15 +27,17 @@ export const REINVOCATION_POLICIES = ['Never', 'IfNeeded'];
 /** Those that can be asked in, the first that a webhook names. */
 export const REVIEW_VERSIONS = ['v1', 'v1beta1'];
 
-export const validateWebhooks = ({ webhooks = [] }: Readonly<WebhookConfiguration>): Errors =>
-  webhooks.flatMap((webhook, i) => {
+export function validateWebhooks({ webhooks = [] }: Readonly<WebhookConfiguration>): Errors {
+  const names = webhooks.map(({ name }) => name);
+  return webhooks.flatMap((webhook, i) => {
     const at = `webhooks[${i}]`;
-    const isTaken = webhooks.slice(0, i).some(({ name }) => isSaid(name) && name === webhook.name);
+    const isTaken = isSaid(webhook.name) && firstIndex(names, webhook.name) < i;
     return [
       ...validateWebhook(at, webhook),
       ...(isTaken ? [duplicate(`${at}.name`, webhook.name)] : []),
     ];
   });
+}
 
 function validateWebhook(at: string, webhook: Webhook): Errors {
   const { sideEffects, timeoutSeconds = 1, rules = [] } = webhook;

@@ -14,7 +14,7 @@ import { forbidden, invalid, notSupported, required } from '../rules/field-error
 import type { FieldError } from '../rules/field-errors.ts';
 import { invalidBecause, unchanged } from '../rules/field-rules.ts';
 import { label1035Problems, subdomainProblems } from '../rules/name-rules.ts';
-import { sameJson } from '../values/canonical-json.ts';
+import { canonicalJson } from '../values/canonical-json.ts';
 import { approvalErrors } from './api-approval.ts';
 import { versionErrors } from './version-validation.ts';
 import { firstIndex } from '../values/first-index.ts';
@@ -90,17 +90,19 @@ function conversionErrors({ strategy, webhook }: Readonly<CustomResourceConversi
 
 type Version = Spec['versions'][number];
 
-const hasSameSchema = (one: Version, other: Version): boolean =>
-  (one.subresources?.status === undefined) === (other.subresources?.status === undefined) &&
-  sameJson(one.schema, other.schema);
+/** Versions with the same key need only one check of their schema. */
+const schemaKey = ({ subresources, schema }: Version): string =>
+  canonicalJson([subresources?.status === undefined, schema ?? null]);
 
 function versionsErrors({ versions }: Spec, old: Definition | undefined): Errors {
   const names = versions.map(({ name }) => name);
   const errors: FieldError[] = [];
   const before = new Map((old?.spec.versions ?? []).map((one) => [one.name, one]));
+  const keys = versions.map(schemaKey);
   for (const [i, version] of versions.entries()) {
-    const judged = [...versions.slice(0, i), before.get(version.name)];
-    const isSame = judged.some((one) => one !== undefined && hasSameSchema(one, version));
+    const stored = before.get(version.name);
+    const isSame =
+      firstIndex(keys, keys[i]!) < i || (stored !== undefined && schemaKey(stored) === keys[i]);
     errors.push(...versionErrors(version, `spec.versions[${i}]`, isSame));
   }
   if (new Set(names).size < names.length) {

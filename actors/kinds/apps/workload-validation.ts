@@ -10,6 +10,7 @@ import {
   validateLabels,
   validateLabelSelector,
 } from '../rules/field-rules.ts';
+import { listHas } from '../values/first-index.ts';
 import { matchesLabels, selectorOf } from '../values/label-selectors.ts';
 import { validateAnnotations } from '../rules/meta-validation.ts';
 import { validatePodSpec } from '../pod/pod-spec-validation.ts';
@@ -97,7 +98,7 @@ export function validatePodTemplate(
 /** Replaces each volume that has the name of a claim by that claim. */
 function withClaims(spec: PodSpec | undefined, claims: readonly string[]): PodSpec | undefined {
   if (spec === undefined || claims.length === 0) return spec;
-  const others = (spec.volumes ?? []).filter(({ name }) => !claims.includes(name));
+  const others = (spec.volumes ?? []).filter(({ name }) => !listHas(claims, name));
   return { ...spec, volumes: [...others, ...claims.map((name) => ({ name, emptyDir: {} }))] };
 }
 

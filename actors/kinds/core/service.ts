@@ -102,8 +102,9 @@ function dropOldTypeFields(
     delete next.loadBalancerClass;
   }
   if (hasNodePorts(old) && !hasNodePorts(next)) {
+    const allocated = new Set(old.ports?.map(({ nodePort }) => nodePort));
     for (const port of next.ports ?? []) {
-      if (old.ports?.some((was) => was.nodePort === port.nodePort)) delete port.nodePort;
+      if (allocated.has(port.nodePort)) delete port.nodePort;
     }
   }
   if (next.type === 'ExternalName' && next.clusterIP === old.clusterIP) {
@@ -135,8 +136,9 @@ function keepAddresses(next: Service, old: Readonly<Service>): void {
   }
   if (!hasNodePorts(spec) || !hasNodePorts(was)) return;
   if (spec.allocateLoadBalancerNodePorts === false) return;
+  const before = new Map(was.ports?.map((port) => [portKey(port), port]));
   for (const port of spec.ports ?? []) {
-    const same = was.ports?.find((one) => samePort(one, port));
+    const same = before.get(portKey(port));
     if (same?.nodePort !== undefined) port.nodePort ??= same.nodePort;
   }
 }
@@ -144,8 +146,7 @@ function keepAddresses(next: Service, old: Readonly<Service>): void {
 const hasNodePorts = ({ type }: Readonly<ServiceSpec>): boolean =>
   type === 'NodePort' || type === 'LoadBalancer';
 
-const samePort = (left: ServicePort, right: ServicePort): boolean =>
-  left.port === right.port && left.protocol === right.protocol;
+const portKey = ({ port, protocol }: ServicePort): string => `${port}/${protocol}`;
 
 function externalText({ spec, status }: Readonly<Service>): string {
   if (spec?.type === 'ExternalName') return spec.externalName ?? '<none>';

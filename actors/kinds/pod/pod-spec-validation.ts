@@ -6,7 +6,7 @@ import type {
   Toleration,
   TopologySpreadConstraint,
 } from 'kubernetes-types/core/v1.d.ts';
-import { duplicate, invalid, required } from '../rules/field-errors.ts';
+import { duplicate, invalid, required, tooMany } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import {
   atLeast,
@@ -46,6 +46,7 @@ export function validatePodSpec(spec: Readonly<PodSpec> | undefined, path: strin
   if (spec === undefined) return [required(`${path}.containers`)];
   return [
     ...validateVolumes(spec.volumes, `${path}.volumes`),
+    ...validateContainerCount(spec, path),
     ...validateContainers(spec, path),
     ...validatePodClaims(spec, path),
     ...oneOf(`${path}.restartPolicy`, spec.restartPolicy, RESTART_POLICIES),
@@ -67,6 +68,15 @@ export function validatePodSpec(spec: Readonly<PodSpec> | undefined, path: strin
       validateHostAlias(one, `${path}.hostAliases[${i}]`),
     ),
   ];
+}
+
+/** The node looks at all containers of a pod after each event of one, so the cost is their square. */
+const CONTAINERS_LIMIT = 250;
+
+function validateContainerCount(spec: Readonly<PodSpec>, path: string): Errors {
+  const lists = [spec.initContainers, spec.containers, spec.ephemeralContainers];
+  const count = lists.reduce((sum, list) => sum + (list?.length ?? 0), 0);
+  return count > CONTAINERS_LIMIT ? [tooMany(`${path}.containers`, count, CONTAINERS_LIMIT)] : [];
 }
 
 function validateTimes(spec: Readonly<PodSpec>, path: string): Errors {

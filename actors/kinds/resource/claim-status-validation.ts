@@ -61,8 +61,8 @@ export function validateClaimStatus(
     const detail = 'may not be specified when `allocated` is not set';
     errors.push(forbidden('status.reservedFor', detail));
   }
-  const isNew = (one: ClaimConsumer): boolean =>
-    !(before.reservedFor ?? []).some((other) => sameValue(one, other));
+  const known = new Map(before.reservedFor?.map((one) => [one.uid, one]));
+  const isNew = (one: ClaimConsumer): boolean => !sameValue(one, known.get(one.uid));
   if (next.metadata?.deletionTimestamp !== undefined && reservedFor.some(isNew)) {
     const detail =
       'new entries may not be added while `deallocationRequested` or `deletionTimestamp` are set';

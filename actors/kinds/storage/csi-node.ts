@@ -83,8 +83,9 @@ function validateNodeUpdate(
   old: Readonly<CSINode>,
 ): readonly FieldError[] {
   const fixed = ({ allocatable: _room, ...driver }: Readonly<CSINodeDriver>): object => driver;
+  const before = new Map(old.spec?.drivers?.map((driver) => [driver.name, driver]));
   return (next.spec?.drivers ?? []).flatMap((driver, i) => {
-    const was = (old.spec?.drivers ?? []).find(({ name }) => name === driver.name);
+    const was = before.get(driver.name);
     return was === undefined || sameValue(fixed(driver), fixed(was))
       ? []
       : [invalid(`spec.drivers[${i}]`, driver, 'field is immutable')];

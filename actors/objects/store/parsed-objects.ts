@@ -42,11 +42,15 @@ export function createParsedObjects(parsedMost: number): ParsedObjects {
     else cache.set(key, modRevision, object, value);
   };
 
+  /** Large objects are not cached, but one is often read many times in a row. */
+  let lastLarge: { readonly kv: KeyValue; readonly object: Stored<KindId> } | undefined;
   const parsed = <K extends KindId>(kv: KeyValue): Stored<K> => {
     const held = cache.get(kv.key, kv.modRevision);
     if (held !== undefined) return held as Stored<K>;
+    if (lastLarge?.kv === kv) return lastLarge.object as Stored<K>;
     const object = decodeObject(kv);
     keep(kv, object);
+    if (kv.value.length > LARGE_LENGTH && !isClosed(object)) lastLarge = { kv, object };
     return object as Stored<K>;
   };
   const objectOf = <K extends KindId>({ kv }: IndexEntry): Stored<K> => parsed(kv);

@@ -74,11 +74,11 @@ export function createVolumeChoices(
   isReady: (node: string) => boolean,
 ): VolumeChoices {
   const chosen = new Map<string, VolumeChoice>();
+  const takenVolumes = new Set<string | undefined>();
   const takenBytes = new Map<string, number>();
   const usedHere = new Set<string>();
   const drivers = createDriverVolumes(storage);
-  const isTaken = ({ metadata }: StorageVolume): boolean =>
-    [...chosen.values()].some(({ volume }) => volume?.metadata?.name === metadata?.name);
+  const isTaken = ({ metadata }: StorageVolume): boolean => takenVolumes.has(metadata?.name);
 
   const volumeFor = (claim: Claim, node: NodeView): StorageVolume | undefined =>
     bestVolume(
@@ -186,6 +186,7 @@ export function createVolumeChoices(
         const isAwaited = volume === undefined && isDriver(provisioner);
         const choice = { claim, node: node.traits.name, volume, isAwaited };
         chosen.set(uid, choice);
+        takenVolumes.add(volume?.metadata?.name);
         choices.push(choice);
         if (volume !== undefined) continue;
         const bytes = storageBytes(claim.spec?.resources?.requests);

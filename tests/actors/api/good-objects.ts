@@ -68,3 +68,17 @@ export function goodObject({ kind, group, version }: ServedKind['names']): JsonO
   if (own !== undefined) return { metadata, ...own };
   return isTried(kind) ? manifest(kind) : { metadata };
 }
+
+/** Where objects of a kind are created. */
+export function collectionPath(
+  {
+    group,
+    version,
+    plural,
+    namespaced,
+  }: Pick<ServedKind['names'], 'group' | 'version' | 'plural' | 'namespaced'>,
+  namespace: string,
+): string {
+  const root = group === '' ? `/api/${version}` : `/apis/${group}/${version}`;
+  return `${root}${namespaced ? `/namespaces/${namespace}` : ''}/${plural}`;
+}

@@ -6,11 +6,10 @@ import type { ApiResponse } from '../../../actors/api/request/api-request.ts';
 import { bodyOf } from '../../../actors/api/request/api-request.ts';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import { builtInKinds } from '../../../actors/kinds/served-kinds.ts';
-import type { ServedKind } from '../../../actors/kinds/served-kinds.ts';
 import { levelKey, NEWEST_LEVEL } from '../../../consensus/index.ts';
 import type { Fixture } from './gateway-fixture.ts';
 import { createFixture } from './gateway-fixture.ts';
-import { goodObject } from './good-objects.ts';
+import { collectionPath, goodObject } from './good-objects.ts';
 import { definitionArbitrary, spoiled } from './schema-arbitraries.ts';
 
 /** For each place of the API. More, by hand: SKEIN_SEEDS=1000 */
@@ -22,12 +21,6 @@ const PATCHES = [
   'application/strategic-merge-patch+json',
   'application/apply-patch+yaml',
 ] as const;
-
-const collectionOf = ({ names }: ServedKind): string => {
-  const root = names.group === '' ? '/api' : `/apis/${names.group}`;
-  const place = names.namespaced ? 'namespaces/default/' : '';
-  return `${root}/${names.version}/${place}${names.plural}`;
-};
 
 /** Of a zone whose peers know all kinds. */
 async function openFixture(): Promise<Fixture> {
@@ -65,7 +58,7 @@ describe('a spoiled object', function () {
     const { kind, group, version } = served.names;
     it(`of ${group === '' ? 'core' : group}/${version} ${kind}`, async () => {
       fixture = await openFixture();
-      const collection = collectionOf(served);
+      const collection = collectionPath(served.names, 'default');
       const good = goodObject(served.names);
       assert.equal((await asked('POST', collection, good)).status, 201);
       const named = (object: unknown): JsonObject => ({

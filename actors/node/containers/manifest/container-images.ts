@@ -23,16 +23,17 @@ const wanted = (image = '', policy: string = pullPolicyOf(image)): WantedImage =
 });
 
 /** Those of the volumes that the container mounts. */
-export const volumeImagesOf = (
+export function volumeImagesOf(
   { spec }: Stored<'Pod'>,
   container: Container | undefined,
-): readonly WantedImage[] =>
-  (spec?.volumes ?? []).flatMap((volume) => {
+): readonly WantedImage[] {
+  const mounted = new Set(container?.volumeMounts?.map(({ name }) => name));
+  return (spec?.volumes ?? []).flatMap((volume) => {
     const source = imageSourceOf(volume);
-    const isMounted = container?.volumeMounts?.some(({ name }) => name === volume.name) === true;
-    if (source === undefined || !isMounted) return [];
+    if (source === undefined || !mounted.has(volume.name)) return [];
     return [{ ...wanted(source.reference, source.pullPolicy), volume: volume.name }];
   });
+}
 
 /** The one to look for next. Its own is the last, because only that may change meanwhile. */
 export const nextImageOf = (

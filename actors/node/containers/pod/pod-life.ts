@@ -180,8 +180,14 @@ export function containersOf({ spec }: Stored<'Pod'>): readonly RoledContainer[]
   ];
 }
 
+const specsByName = new WeakMap<Stored<'Pod'>, ReadonlyMap<string, Container>>();
+
+/** Indexed, because every decision asks for each container. */
 export function specOf(pod: Stored<'Pod'>, name: string): Container | undefined {
-  return containersOf(pod).find(({ spec }) => spec.name === name)?.spec;
+  const specs =
+    specsByName.get(pod) ?? new Map(containersOf(pod).map(({ spec }) => [spec.name, spec]));
+  specsByName.set(pod, specs);
+  return specs.get(name);
 }
 
 /** The image that a container waits for, or will look for next. */

@@ -95,6 +95,7 @@ function endAll(
   if (life.containers.every(isAtRest)) return stopSandbox(life);
   const isLate = nowMs >= deadlineMs;
   const isUnwell = life.sandbox.type === 'lost';
+  const firstSidecar = firstSidecarToEnd(life.containers);
   const steps = life.containers.map((container, i): Step => {
     const { run, name } = container;
     if (run.type !== 'running') return keep(container);
@@ -102,7 +103,8 @@ function endAll(
     const isOrdered = run.stop !== undefined && run.stop.deadlineMs <= deadlineMs;
     const order = { graceMs, deadlineMs, isUnwell };
     const ordered = isOrdered ? container : stopped(pod, container, order);
-    const isTurn = isLate || (nowMs >= leftAtMs && isTurnToEnd(life.containers, i));
+    const isTurn =
+      isLate || (nowMs >= leftAtMs && (container.role !== 'sidecar' || i >= firstSidecar));
     const stopping = stepStopping(ordered, nowMs, isTurn);
     const probing = stepEndingProbes(stopping.container, nowMs);
     const why = `Stopping container ${name}`;
@@ -116,10 +118,13 @@ function endAll(
   return together(life, steps, (nowMs < leftAtMs ? leftAtMs : deadlineMs) - nowMs);
 }
 
-/** A sidecar must not stop before all normal containers, and all sidecars that started after it, have ended. */
-function isTurnToEnd(containers: readonly ContainerLife[], index: number): boolean {
-  if (containers[index]!.role !== 'sidecar') return true;
-  return containers.every((one, i) => isAtRest(one) || (one.role === 'sidecar' && i <= index));
+/**
+ * A sidecar must not stop before all normal containers, and all sidecars that started after it, have ended. Returns the
+ * index of the first sidecar that may stop.
+ */
+function firstSidecarToEnd(containers: readonly ContainerLife[]): number {
+  if (containers.some((one) => one.role !== 'sidecar' && !isAtRest(one))) return Infinity;
+  return containers.findLastIndex((one) => !isAtRest(one));
 }
 
 function decideLiving(pod: Stored<'Pod'>, life: PodLife, nowMs: number): Decision {
@@ -191,21 +196,17 @@ function countInitialized({ containers, initialized }: PodLife): number {
 }
 
 function decideContainers(pod: Stored<'Pod'>, life: PodLife, nowMs: number): Decision {
-  const steps: Step[] = [];
-  for (const [i, container] of life.containers.entries()) {
-    const before = steps.map((step) => step.container);
-    const isTurn = container.run.type === 'running' || isTurnToStart(pod, life, i, before);
-    steps.push(isTurn ? stepContainer(pod, container, life.hasImages, nowMs) : keep(container));
-  }
+  let mayMainStart = isInitialized(life);
+  const steps = life.containers.map((container, i) => {
+    const isTurn = container.run.type === 'running' || isTurnToStart(life, i, mayMainStart);
+    const step = isTurn ? stepContainer(pod, container, life.hasImages, nowMs) : keep(container);
+    if (isHoldingOthers(pod, step.container)) mayMainStart = false;
+    return step;
+  });
   return together(life, steps);
 }
 
-function isTurnToStart(
-  pod: Stored<'Pod'>,
-  life: PodLife,
-  index: number,
-  before: readonly ContainerLife[],
-): boolean {
+function isTurnToStart(life: PodLife, index: number, mayMainStart: boolean): boolean {
   switch (life.containers[index]!.role) {
     case 'ephemeral':
       return true;
@@ -214,7 +215,7 @@ function isTurnToStart(
     case 'sidecar':
       return index <= life.initialized;
     case 'main':
-      return isInitialized(life) && !before.some((one) => isHoldingOthers(pod, one));
+      return mayMainStart;
   }
 }
 

@@ -1,6 +1,7 @@
 // A pod of a StatefulSet: its name, its ordinal, and how it is made from the template.
 
 import type { StatefulSet } from 'kubernetes-types/apps/v1.d.ts';
+import { listHas } from '../../../kinds/values/first-index.ts';
 import type { Pod, PodTemplateSpec, Volume } from 'kubernetes-types/core/v1.d.ts';
 import { randomUuid } from '../../../../runtime/index.ts';
 import type { Moment } from '../../duties/controller.ts';
@@ -29,7 +30,7 @@ export const claimName = (template: string, pod: string): string => `${template}
 /** Claims of the set replace volumes of the template that have the same name. */
 function volumesOf(set: StatefulSet, template: PodTemplateSpec, pod: string): Volume[] {
   const names = (set.spec?.volumeClaimTemplates ?? []).map(({ metadata }) => metadata?.name ?? '');
-  const others = (template.spec?.volumes ?? []).filter(({ name }) => !names.includes(name));
+  const others = (template.spec?.volumes ?? []).filter(({ name }) => !listHas(names, name));
   const claimed = names.map((name) => ({
     name,
     persistentVolumeClaim: { claimName: claimName(name, pod) },
