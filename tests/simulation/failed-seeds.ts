@@ -58,4 +58,11 @@ export const failedSeeds: readonly FailedSeed[] = [
     minutes: 1,
     found: 'a wall clock set back by an hour stopped probes for that hour',
   },
+  {
+    seed: 343_200,
+    peers: 3,
+    minutes: 0.25,
+    found:
+      'after a jump of the wall clock, a healthy pod was deleted before its node could report it',
+  },
 ];

@@ -3,7 +3,7 @@
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { findCondition } from '../../actors/kinds/meta/conditions.ts';
 import { controllerOf } from '../../actors/kinds/meta/meta.ts';
-import { isPodLive, isPodTerminating } from '../../actors/kinds/pod/pod-status.ts';
+import { isPodLive, isPodTerminating, isSuperseded } from '../../actors/kinds/pod/pod-status.ts';
 import type { ObjectChange, ObjectView } from '../../actors/objects/objects.ts';
 import type { Cluster } from './cluster.ts';
 
@@ -103,7 +103,7 @@ function ownerObjection(pod: Pod, view: ObjectView): string | undefined {
   const set = view.getByUid(kind, uid);
   if (set === undefined) return undefined;
   const others = view.listOwnedBy('Pod', uid).filter(isPodLive);
-  if (others.some((other) => originalOf(other) === originalOf(pod))) {
+  if (others.some((other) => !isSuperseded(other) && originalOf(other) === originalOf(pod))) {
     const isBroken = pod.status?.containerStatuses?.every(({ ready }) => ready) !== true;
     return originalOf(pod) !== uidOf(pod) || isBroken ? undefined : 'it is a healthy original';
   }

@@ -57,14 +57,26 @@ export function flush(state: ContainersState, ctx: Doing): void {
   );
 }
 
+function isConsideredLost({ objects, nodeName }: ContainersState): boolean {
+  const node = objects.view.get('Node', '', nodeName);
+  return findCondition(node?.status?.conditions, 'Ready')?.status === 'Unknown';
+}
+
+/** A node that is considered lost may still be able to write. It must not undo the zone's mark, or both would write forever. */
+function withZoneMark(state: ContainersState, pod: Stored<'Pod'>, status: PodStatus): PodStatus {
+  const mark = findCondition(pod.status?.conditions, 'Ready');
+  if (mark?.reason !== NODE_NOT_READY || !isConsideredLost(state)) return status;
+  const conditions = (status.conditions ?? []).map((one) => (one.type === 'Ready' ? mark : one));
+  return { ...status, conditions };
+}
+
 /** The zone marks the pods of a lost node as not ready. Once the node is back, it reports their real readiness again. */
 export function restoreReadiness(
   state: ContainersState,
   pods: readonly Stored<'Pod'>[],
   ctx: Doing,
 ): void {
-  const node = state.objects.view.get('Node', '', state.nodeName);
-  if (findCondition(node?.status?.conditions, 'Ready')?.status === 'Unknown') return;
+  if (isConsideredLost(state)) return;
   for (const { metadata, status } of pods) {
     if (findCondition(status?.conditions, 'Ready')?.reason !== NODE_NOT_READY) continue;
     state.dirty.add(metadata?.uid ?? '');
@@ -84,7 +96,12 @@ function statusOf(state: ContainersState, pod: Stored<'Pod'>, ctx: Doing): PodSt
     wildcardPorts: state.wildcards.get(uid) ?? [],
     nowMs,
   });
-  return withResize(status, entry.resize, pod.metadata?.generation, nowMs);
+  return withResize(
+    withZoneMark(state, pod, status),
+    entry.resize,
+    pod.metadata?.generation,
+    nowMs,
+  );
 }
 
 export function written(

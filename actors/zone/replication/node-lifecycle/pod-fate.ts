@@ -3,7 +3,12 @@
 import type { Node, Pod, Taint } from 'kubernetes-types/core/v1.d.ts';
 import { findCondition } from '../../../kinds/meta/conditions.ts';
 import { parseTimestamp } from '../../../kinds/meta/meta.ts';
-import { isPodReady, isPodTerminating, isSuperseded } from '../../../kinds/pod/pod-status.ts';
+import {
+  isPodReady,
+  isPodTerminating,
+  isSuperseded,
+  NODE_NOT_READY,
+} from '../../../kinds/pod/pod-status.ts';
 import { runsOnFormerPeer } from '../../../kinds/pod/single-writer.ts';
 import { tolerates } from '../../../kinds/pod/tolerations.ts';
 import type { EvictionPolicy } from '../../../objects/eviction-policy.ts';
@@ -91,6 +96,13 @@ function fateOnLostNode(
 }
 
 function fateOnLiveNode(pod: Pod, node: Node, nowMs: number): PodFate {
+  // The node has yet to report the pod. No timeout decides before that, since clocks may differ.
+  if (
+    isSuperseded(pod) &&
+    findCondition(pod.status?.conditions, 'Ready')?.reason === NODE_NOT_READY
+  ) {
+    return { pod, action: 'supersede', changesInMs: Infinity };
+  }
   const returned = findCondition(node.status?.conditions, 'Ready')?.lastTransitionTime;
   const changesInMs = remainingMs(RECOVERY_TIMEOUT_MS, parseTimestamp(returned), nowMs);
   return isSuperseded(pod) && !isPodReady(pod) && changesInMs > 0

@@ -31,6 +31,35 @@ describe('the containers actor', () => {
     }
   });
 
+  it('reports no pod as ready while the zone considers its node lost', async () => {
+    world.boot();
+    await world.bind('web', {});
+    const isReady = (): boolean => conditionOf(world.pod('web'), 'Ready') === 'True';
+    assert.ok(await world.until(isReady));
+    const setNode = async (status: string): Promise<void> => {
+      const name = world.pod('web')!.spec!.nodeName!;
+      const old = world.objects.view.get('Node', '', name);
+      const object = {
+        metadata: { name },
+        ...old,
+        status: { conditions: [{ type: 'Ready', status }] },
+      };
+      await world.settle(
+        world.objects.write([{ type: old ? 'update' : 'create', kind: 'Node', object }]),
+      );
+    };
+    await setNode('Unknown');
+    await world.edit('web', ({ status }) => {
+      const ready = status!.conditions!.find(({ type }) => type === 'Ready')!;
+      Object.assign(ready, { status: 'False', reason: 'NodeNotReady' });
+    });
+    const revision = world.objects.view.revision();
+    await world.pass(5_000);
+    assert.deepEqual([isReady(), world.objects.view.revision()], [false, revision]);
+    await setNode('True');
+    assert.ok(await world.until(isReady));
+  });
+
   it('leaves pods of other nodes alone', async () => {
     world.boot();
     await world.bind('elsewhere', { nodeName: 'node-b' });
