@@ -10,11 +10,11 @@ export {
   readBackupLabel,
   sealVolume,
 } from './peer/backup/backup-on-disk.ts';
-export { protectPeer } from './objects/processes/peer-protection.ts';
+export { protectPeer } from './objects/containers/processes/peer-protection.ts';
 export { hostPeer } from './peer/host/host.ts';
 export { inspectMachine } from './peer/host/host-inspection.ts';
-export { findEngine } from './peer/host/host-drivers.ts';
-export { PRIVATE_ENGINE_SOCKET } from './node/containers/cri/usual-sockets.ts';
+export { findEngine } from './peer/containers/adapters.ts';
+export { PRIVATE_ENGINE_SOCKET } from './node/containers/cri/default-sockets.ts';
 export { readStoredPeer } from './peer/host/stored-peer.ts';
 export type { StoredPeer } from './peer/host/stored-peer.ts';
 export { dataEntries } from './peer/host/host-data.ts';
@@ -25,8 +25,8 @@ export {
   removePeerWork,
   removeVolumes,
 } from './peer/host/host-removal.ts';
-export type { Finding } from './node/doctor/finding.ts';
-export { makeAdministrator } from './zone/admission/recovered-member.ts';
+export type { Finding } from './node/health/finding.ts';
+export { makeAdministrator } from './zone/pki/recovered-member.ts';
 export { summarizeState } from './peer/state-summary.ts';
 export type { StateSummary } from './peer/state-summary.ts';
 export type {
@@ -41,6 +41,6 @@ export {
   PENDING_RESTORE,
   withPendingRestore,
 } from './objects/storage/pending-restore.ts';
-export { nodeOfLocalVolume } from './objects/volume-claims.ts';
+export { nodeOfLocalVolume } from './objects/storage/volume-claims.ts';
 export { holderPod } from './objects/storage/holder-pod.ts';
 export { localClaims, lostClaimRemedy } from './objects/storage/lost-claims.ts';

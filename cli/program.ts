@@ -1,17 +1,17 @@
 // Runs the program: finds the command, calls it, and turns any error into a sentence and an exit code.
 
-import { parseArguments } from './arguments.ts';
-import type { Command, Invocation } from './command.ts';
-import { commandGroups, commands } from './command-table.ts';
-import { asFailure, CommandFailure, EXIT, wrongUsage } from './failure.ts';
-import { commandHelp, programHelp } from './help.ts';
-import { kubectlLine } from './kubectl-line.ts';
-import { leadingLength } from './leading-flags.ts';
-import type { Arguments } from './flags.ts';
+import { parseArguments } from './shell/arguments.ts';
+import type { Command, Invocation } from './shell/command.ts';
+import { commandGroups, commands } from './shell/command-table.ts';
+import { asFailure, CommandFailure, EXIT, wrongUsage } from './shell/failure.ts';
+import { commandHelp, programHelp } from './shell/help.ts';
+import { kubectlLine } from './shell/kubectl-line.ts';
+import { leadingLength } from './shell/leading-flags.ts';
+import type { Arguments } from './shell/flags.ts';
 import { escapedTerminal } from './output/escaped-terminal.ts';
-import { ALL_ZONES, openSession } from './session.ts';
-import type { Session } from './session.ts';
-import type { Terminal } from './terminal.ts';
+import { ALL_ZONES, openSession } from './client/session.ts';
+import type { Session } from './client/session.ts';
+import type { Terminal } from './shell/terminal.ts';
 import { VERSION } from './version.ts';
 
 interface Found {

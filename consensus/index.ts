@@ -26,7 +26,7 @@ export {
   NEWEST_LEVEL,
   raiseLevel,
   speaks,
-} from './store/levels.ts';
+} from './store/format-levels.ts';
 export { readValues } from './store/state-values.ts';
 export { prefixEnd } from './store/store.ts';
 export type {

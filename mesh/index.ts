@@ -11,25 +11,25 @@ export {
   sha256,
   signEd25519,
   verifyEd25519,
-} from './belonging/ed25519-signer.ts';
-export { createPeerSigner } from './belonging/ed25519-peer-signer.ts';
+} from './identity/ed25519-signer.ts';
+export { createPeerSigner } from './identity/ed25519-peer-signer.ts';
 export { createFileAddressBook } from './links/file-address-book.ts';
-export { generateIdentity, loadIdentity } from './belonging/file-identity.ts';
-export type { Identity } from './belonging/identity.ts';
-export { parseHostPort } from './libp2p/host-ports.ts';
+export { generateIdentity, loadIdentity } from './identity/file-identity.ts';
+export type { Identity } from './identity/identity.ts';
+export { parseHostPort } from './libp2p/multiaddrs.ts';
 export { formatHostPort } from './links/host-port.ts';
 export { withoutWildcards } from './links/wildcard.ts';
-export { askWhoIsThere } from './libp2p/ask-who-is-there.ts';
+export { askWhoIsThere } from './libp2p/ask-identity.ts';
 export { askMembership } from './libp2p/ask-membership.ts';
 export { joinCluster } from './libp2p/join-cluster.ts';
 export type { Joined } from './libp2p/join-cluster.ts';
 export type { MemberVerdict } from './libp2p/member-handshake.ts';
 export { createLibp2pTransport } from './libp2p/libp2p-transport.ts';
-export { tieZone } from './libp2p/tie-zone.ts';
-export { tieRequest } from './belonging/tie-request.ts';
-export type { TieGrant, TieRequest } from './belonging/tie-request.ts';
-export { joinRequest } from './belonging/join-request.ts';
-export { isJoinProven, isTieProven, proveJoin, tokenKey } from './belonging/join-proof.ts';
+export { tieZone } from './libp2p/federate-zone.ts';
+export { tieRequest } from './identity/federation-request.ts';
+export type { TieGrant, TieRequest } from './identity/federation-request.ts';
+export { joinRequest } from './identity/join-request.ts';
+export { isJoinProven, isTieProven, proveJoin, tokenKey } from './identity/join-proof.ts';
 export { LABELS_LIMIT, TAINTS_LIMIT, UNREADY_LIMIT } from './facts/fact-values.ts';
 export type {
   JoinGrant,
@@ -38,22 +38,22 @@ export type {
   Renewal,
   RenewalWish,
   Standing,
-} from './belonging/membership-authority.ts';
+} from './identity/membership-authority.ts';
 export {
   checkCertificate,
   issueCertificate,
   readCertificate,
-} from './belonging/membership-certificate.ts';
+} from './identity/membership-certificate.ts';
 export type { Member, MemberEvent, MemberStatus, Mesh, NodeFacts } from './mesh.ts';
-export type { PeerSigner } from './belonging/peer-signer.ts';
-export { writePrivateFile } from './belonging/private-file.ts';
-export { generateSealingKey, seal, sealingKeyFrom, unseal } from './belonging/sealed-box.ts';
-export type { SealingKey } from './belonging/sealed-box.ts';
+export type { PeerSigner } from './identity/peer-signer.ts';
+export { writePrivateFile } from './identity/private-file.ts';
+export { generateSealingKey, seal, sealingKeyFrom, unseal } from './identity/sealed-box.ts';
+export type { SealingKey } from './identity/sealed-box.ts';
 export { MESH_TIMINGS } from './timing.ts';
 export type { MeshTiming } from './timing.ts';
-export { authorityHash, formatToken, parseToken } from './belonging/token.ts';
-export type { AuthorityKeys, Token } from './belonging/token.ts';
-export { generateToken } from './belonging/token-generator.ts';
+export { authorityHash, formatToken, parseToken } from './identity/token.ts';
+export type { AuthorityKeys, Token } from './identity/token.ts';
+export { generateToken } from './identity/token-generator.ts';
 export { DATAGRAM_LIMIT_BYTES } from './transport.ts';
 export type {
   Lane,
@@ -63,19 +63,19 @@ export type {
   Transport,
   TransportHandlers,
 } from './transport.ts';
-export { createTies } from './ties/create-ties.ts';
-export type { FederationAddressing } from './ties/create-ties.ts';
+export { createTies } from './federation/create-federation.ts';
+export type { FederationAddressing } from './federation/create-federation.ts';
 export type {
   GuestHandlers,
   GuestLink,
   GuestTransport,
   KnownZone,
-} from './ties/guest-transport.ts';
-export { PASS_LIFE_MS } from './ties/guest-judgement.ts';
-export { joinStreams } from './ties/joined-streams.ts';
-export { answerZone, askZone, talkOver } from './ties/talk.ts';
-export type { Talk } from './ties/talk.ts';
-export type { Ties, TieService, ZoneNews, ZoneSight } from './ties/ties.ts';
-export { ownNews } from './ties/own-news.ts';
-export type { OwnState } from './ties/own-news.ts';
-export { untied } from './ties/untied.ts';
+} from './federation/remote-transport.ts';
+export { PASS_LIFE_MS } from './federation/remote-verification.ts';
+export { joinStreams } from './federation/joined-streams.ts';
+export { answerZone, askZone, talkOver } from './federation/message-stream.ts';
+export type { Talk } from './federation/message-stream.ts';
+export type { Ties, TieService, ZoneNews, ZoneSight } from './federation/federation.ts';
+export { ownNews } from './federation/own-status.ts';
+export type { OwnState } from './federation/own-status.ts';
+export { untied } from './federation/standalone.ts';

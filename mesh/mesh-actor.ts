@@ -13,13 +13,13 @@ import {
   tellFacts,
   timeExchange,
 } from './facts/facts-exchange.ts';
-import { createFactsTalk } from './facts/facts-talk.ts';
+import { createFactsTalk } from './facts/exchange-state.ts';
 import { createFailureDetector } from './membership/failure-detector.ts';
 import type { GossipMessage } from './gossip-message.ts';
 import { createLag } from './lag.ts';
-import { lookForMember, onFound } from './links/finding.ts';
+import { lookForMember, onFound } from './links/rediscovery.ts';
 import { cutLink, cutRevoked, knock, onLink } from './links/link-changes.ts';
-import { createLinks, keepLinks } from './links/link-keeping.ts';
+import { createLinks, keepLinks } from './links/link-policy.ts';
 import {
   applyClaims,
   applyOutcome,
@@ -32,12 +32,12 @@ import {
   perform,
   publishDeaths,
 } from './membership/member-changes.ts';
-import { tellNews } from './membership/member-news.ts';
+import { tellNews } from './membership/member-updates.ts';
 import { onSyncMessage, openSync } from './membership/member-sync.ts';
 import { createMembership } from './membership/membership.ts';
 import { newsFor, reachable, schedule, sendGossip, sendQuick } from './mesh-state.ts';
 import type { MeshArgs, MeshContext, MeshMessage, MeshState } from './mesh-state.ts';
-import { createOutlook } from './membership/outlook.ts';
+import { createOutlook } from './membership/partition-detection.ts';
 import { createOverlay } from './links/overlay.ts';
 import type { PeerId } from './transport.ts';
 

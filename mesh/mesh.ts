@@ -2,7 +2,7 @@
 
 import type { Duplex } from 'node:stream';
 import type { RemoteResolver, Result } from '../runtime/index.ts';
-import type { ToldTie } from './ties/ties.ts';
+import type { ToldTie } from './federation/federation.ts';
 import type { LinkReport, PeerId } from './transport.ts';
 
 /** Quantities in the same form as in a Node's status. */
@@ -40,7 +40,7 @@ export interface NodeFacts {
   /** The price of an hour of this machine, as its operator set it. */
   readonly price?: string | undefined;
   readonly version?: string;
-  /** Tells the highest level of a zone that its program speaks, see actors/peer/spoken-level.ts. */
+  /** Tells the highest level of a zone that its program speaks, see actors/peer/upgrade/supported-level.ts. */
   readonly protocol?: number;
   /** The address of its API, `https://host:port`. */
   readonly api?: string;

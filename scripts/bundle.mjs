@@ -168,8 +168,8 @@ await build({
     // The fuse of a keeper of an earlier release starts the next one by this name.
     keeper,
     fence: 'dist/actors/node/containers/cri/fence/main.js',
-    archivist: 'dist/actors/node/logs/archivist/main.js',
-    'distant-files': 'dist/actors/node/containers/volumes/disk/distant-files-main.js',
+    archivist: 'dist/actors/node/logs/worker/main.js',
+    'distant-files': 'dist/actors/node/containers/volumes/disk/remote-files-main.js',
   },
 });
 

@@ -1,5 +1,5 @@
-// Derives actors/node/containers/csi/messages.generated.ts from the published description of the Container Storage Interface.
-// Usage: node scripts/derive-csi.mjs CSI.proto > actors/node/containers/csi/messages.generated.ts && npx oxfmt
+// Derives actors/node/storage/csi/messages.generated.ts from the published description of the Container Storage Interface.
+// Usage: node scripts/derive-csi.mjs CSI.proto > actors/node/storage/csi/messages.generated.ts && npx oxfmt
 //   CSI.proto     csi.proto of the Go module github.com/container-storage-interface/spec
 //
 // Only the calls below come along. Peers make those to a node; drivers and their tests speak the others, too.

@@ -3,9 +3,9 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
-import { parseArguments } from '../cli/arguments.ts';
-import type { Command } from '../cli/command.ts';
-import { commands } from '../cli/command-table.ts';
+import { parseArguments } from '../cli/shell/arguments.ts';
+import type { Command } from '../cli/shell/command.ts';
+import { commands } from '../cli/shell/command-table.ts';
 
 export interface CommandLine {
   /** FILE: what stands there. */

@@ -1,7 +1,7 @@
 // Waits for a program to say something, and tells why when it does not.
 
 import type { ChildProcess } from 'node:child_process';
-import { HANG_MS } from './patience.ts';
+import { HANG_MS } from './timeouts.ts';
 
 /** Resolves at its first output. Rejects with its complaints if it ends before, or stays silent. */
 export function untilFirstWords(child: ChildProcess): Promise<void> {

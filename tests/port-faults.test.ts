@@ -23,22 +23,22 @@ import { createLocalPodFiles } from '../actors/node/containers/manifest/local-po
 import { createStaticPodDirectory } from '../actors/node/containers/static/static-pod-directory.ts';
 import { dial } from '../actors/node/containers/streams/local-pod-streams.ts';
 import { userOfPod } from '../actors/node/containers/volumes/disk/pod-directories.ts';
-import { surveyMachine } from '../actors/node/doctor/node-machine-survey.ts';
+import { surveyMachine } from '../actors/node/health/node-machine-survey.ts';
 import { createNodeDnsSockets } from '../actors/node/routing/dns/node-dns-sockets.ts';
-import { createShellNetworkLinks } from '../actors/node/routing/pods/shell-network-links.ts';
-import { openUdpFrameSocket } from '../actors/node/routing/pods/udp-frame-socket.ts';
-import { openUdpWayProbes } from '../actors/node/routing/pods/udp-way-probes.ts';
-import { hostDrivers } from '../actors/peer/host/host-drivers.ts';
-import { hostProbe } from '../actors/peer/host/host-probe.ts';
+import { createShellNetworkLinks } from '../actors/node/routing/pod-network/shell-network-links.ts';
+import { openUdpFrameSocket } from '../actors/node/routing/pod-network/udp-frame-socket.ts';
+import { openUdpWayProbes } from '../actors/node/routing/pod-network/udp-path-probes.ts';
+import { hostDrivers } from '../actors/peer/containers/adapters.ts';
+import { hostProbe } from '../actors/peer/health/probe/adapters.ts';
 import { readStoredPeer } from '../actors/peer/host/stored-peer.ts';
 import { readPrice, usablePort } from '../actors/peer/host/host-machine.ts';
-import { adminPeriod } from '../actors/zone/admission/file-kubeconfig.ts';
+import { adminPeriod } from '../actors/zone/pki/file-kubeconfig.ts';
 import { toDuplex } from '../mesh/libp2p/byte-stream.ts';
 import { createRingLogger, createSystemClock, ok } from '../runtime/index.ts';
 import { createHttpsFixture } from './actors/api/http/https-fixture.ts';
 import { containerConfig, podConfig, valueOf } from './actors/node/containers/driver-compliance.ts';
 import { makeProcessHarness } from './actors/node/containers/process-driver-harness.ts';
-import { adapters } from './house-adapters.ts';
+import { adapters } from './adapter-list.ts';
 import { somePorts } from './some-ports.ts';
 
 const run = promisify(execFile);
@@ -355,6 +355,7 @@ const connections: Faults = {
   },
 };
 
+const iscsi = 'actors/node/storage/iscsi/iscsi-volumes.test.ts';
 const links: Faults = {
   'a route that the kernel refuses is told, and those after it are made': async () => {
     const refused = createShellNetworkLinks(['sh']);
@@ -404,103 +405,106 @@ const faults: Readonly<Record<string, Faults | string>> = {
   'runtime/system-random.ts': 'nothing of the outside fails here',
   'mesh/datagram/datagram-cipher.ts': 'mesh/datagram/sealed-datagram.test.ts',
   'mesh/datagram/udp-datagram-socket.ts': 'mesh/datagram/udp.test.ts',
-  'mesh/express/express-socket.ts': 'mesh/libp2p/express.test.ts',
-  'mesh/express/tls-channel.ts': 'mesh/libp2p/express.test.ts',
-  'mesh/belonging/ed25519-signer.ts': 'mesh/belonging/belonging.test.ts',
-  'mesh/links/file-address-book.ts': 'mesh/belonging/belonging.test.ts',
-  'mesh/belonging/file-identity.ts': 'mesh/belonging/belonging.test.ts',
-  'mesh/belonging/private-file.ts': 'mesh/belonging/belonging.test.ts',
-  'mesh/belonging/sealed-box.ts': 'mesh/belonging/belonging.test.ts',
-  'mesh/belonging/token-generator.ts': 'nothing of the outside fails here',
+  'mesh/dedicated/dedicated-socket.ts': 'mesh/libp2p/dedicated.test.ts',
+  'mesh/dedicated/tls-channel.ts': 'mesh/libp2p/dedicated.test.ts',
+  'mesh/identity/ed25519-signer.ts': 'mesh/identity/identity.test.ts',
+  'mesh/links/file-address-book.ts': 'mesh/identity/identity.test.ts',
+  'mesh/identity/file-identity.ts': 'mesh/identity/identity.test.ts',
+  'mesh/identity/private-file.ts': 'mesh/identity/identity.test.ts',
+  'mesh/identity/sealed-box.ts': 'mesh/identity/identity.test.ts',
+  'mesh/identity/token-generator.ts': 'nothing of the outside fails here',
   'mesh/libp2p/': connections,
   'consensus/log/node-directory-lock.ts': 'consensus/log/node-disk.test.ts',
   'consensus/log/node-disk.ts': 'consensus/log/node-disk.test.ts',
-  'actors/zone/admission/file-credentials.ts': 'actors/zone/admission/file-credentials.test.ts',
-  'actors/zone/admission/file-kubeconfig.ts': files,
-  'actors/zone/admission/x509-authority.ts': 'actors/zone/admission/x509-authority.test.ts',
-  'actors/objects/store/sealing/secret-cipher.ts': 'actors/objects/sealing-store.test.ts',
-  'actors/objects/x509-library.ts': 'nothing of the outside fails here',
+  'actors/zone/pki/file-credentials.ts': 'actors/zone/pki/file-credentials.test.ts',
+  'actors/zone/pki/file-kubeconfig.ts': files,
+  'actors/zone/pki/x509-authority.ts': 'actors/zone/pki/x509-authority.test.ts',
+  'actors/objects/store/sealing/secret-cipher.ts': 'actors/objects/store/sealing-store.test.ts',
+  'actors/objects/pki/x509-library.ts': 'nothing of the outside fails here',
   'actors/zone/backup/backup-cipher.ts': 'actors/zone/backup/backup-file.test.ts',
-  'actors/zone/backup/places/': 'actors/zone/backup/places.test.ts',
-  'actors/api/audit/places/': 'actors/api/audit/audit-places.test.ts',
-  'actors/objects/services/service-client.ts': 'actors/objects/service-client.test.ts',
+  'actors/zone/backup/destinations/': 'actors/zone/backup/places.test.ts',
+  'actors/api/audit/sinks/': 'actors/api/audit/audit-places.test.ts',
+  'actors/objects/routing/services/service-client.ts':
+    'actors/objects/routing/services/service-client.test.ts',
   'actors/admission/webhooks/url-client.ts': 'actors/admission/webhook-server.test.ts',
   'actors/api/http/': connections,
   'actors/node/containers/keeper/': keepers,
   'actors/node/containers/machine-records-file.ts': devices,
   'actors/node/containers/devices/plugins/plugin-registry.ts': devices,
   'actors/node/containers/devices/plugins/plugin-socket.ts': devices,
-  'actors/node/containers/csi/csi-socket.ts': 'actors/node/containers/csi/driver-volumes.test.ts',
-  'actors/node/containers/csi/shared-directories.ts':
-    'actors/node/containers/csi/driver-volumes.test.ts',
+  'actors/node/storage/iscsi/iscsi-records.ts': iscsi,
+  'actors/node/storage/iscsi/iscsi-sessions.ts': iscsi,
+  'actors/node/storage/iscsi/node-iscsi-disks.ts': iscsi,
+  'actors/node/storage/csi/csi-socket.ts': 'actors/node/storage/csi/driver-volumes.test.ts',
+  'actors/node/storage/csi/shared-directories.ts': 'actors/node/storage/csi/driver-volumes.test.ts',
   'actors/node/containers/process/': pods,
-  'actors/objects/logs/inbox-room.ts': 'actors/node/logs/archive.test.ts',
+  'actors/objects/logs/inbox-space.ts': 'actors/node/logs/archive.test.ts',
   'actors/objects/logs/log-inbox.ts': 'actors/node/logs/archive.test.ts',
   'actors/objects/logs/rotated-files.ts': 'actors/node/containers/log-reader.test.ts',
-  'actors/node/logs/archivist/': 'actors/node/logs/archive.test.ts',
-  'actors/node/logs/archivists.ts': 'actors/node/logs/log-programs.test.ts',
-  'actors/node/logs/copies/disk/': 'actors/node/logs/copies/copies-on-disk.test.ts',
+  'actors/node/logs/worker/': 'actors/node/logs/archive.test.ts',
+  'actors/node/logs/log-workers.ts': 'actors/node/logs/log-programs.test.ts',
+  'actors/node/logs/replicas/disk/': 'actors/node/logs/replicas/copies-on-disk.test.ts',
   'actors/node/logs/exports/loki-target.ts': 'actors/node/logs/exports/loki.test.ts',
   'actors/node/logs/disk-log-archive.ts': 'actors/node/logs/log-programs.test.ts',
   'actors/node/containers/volumes/disk/': files,
   'actors/node/containers/static/static-pod-directory.ts': files,
   'actors/node/containers/cri/': engine,
   'actors/node/containers/pod/grpc-health.ts': 'actors/node/containers/node-prober.test.ts',
-  'actors/node/containers/pod/http-look.ts': 'actors/node/containers/node-prober.test.ts',
+  'actors/node/containers/pod/http-probe.ts': 'actors/node/containers/node-prober.test.ts',
   'actors/node/containers/manifest/local-pod-files.ts': machine,
   'actors/node/containers/streams/local-pod-streams.ts': connections,
   'actors/node/containers/streams/log-reader.ts': 'actors/node/containers/log-reader.test.ts',
-  'actors/objects/processes/': 'actors/objects/peer-protection.test.ts',
+  'actors/objects/containers/processes/':
+    'actors/objects/containers/processes/peer-protection.test.ts',
   'actors/node/containers/node-status/memory-cgroups.ts':
     'actors/node/containers/memory-reservation.test.ts',
   'actors/node/containers/node-status/node-capacity.ts': 'nothing of the outside fails here',
   'actors/node/containers/node-status/node-machine-state.ts':
     'who asks is an actor that asks again',
   'actors/node/containers/pod/node-prober.ts': 'actors/node/containers/node-prober.test.ts',
-  'actors/node/doctor/node-machine-survey.ts': machine,
-  'actors/node/telemetry/metrics/process-metrics.ts': 'nothing of the outside fails here',
-  'actors/node/telemetry/own/measure-machine.ts': 'nothing of the outside fails here',
+  'actors/node/health/node-machine-survey.ts': machine,
+  'actors/node/metrics/telemetry/peer/process-metrics.ts': 'nothing of the outside fails here',
+  'actors/node/metrics/telemetry/exporters/measure-machine.ts': 'nothing of the outside fails here',
   'actors/node/metrics/scrape/http-scrape.ts': 'actors/node/metrics/scrape/http-scrape.test.ts',
   'actors/node/containers/streams/dial-datagrams.ts':
-    'actors/node/routing/udp-front-listener.test.ts',
-  'actors/node/routing/udp-front-listener.ts': 'actors/node/routing/udp-front-listener.test.ts',
-  'actors/node/routing/net-front-listener.ts': 'actors/node/routing/routing.test.ts',
+    'actors/node/routing/udp-proxy-listener.test.ts',
+  'actors/node/routing/udp-proxy-listener.ts': 'actors/node/routing/udp-proxy-listener.test.ts',
+  'actors/node/routing/tcp-proxy-listener.ts': 'actors/node/routing/routing.test.ts',
   'actors/node/routing/ip-service-range.ts': 'actors/node/routing/ip-service-range.test.ts',
   'actors/node/routing/networks/machine-networks.ts': 'nothing of the outside fails here',
-  'actors/node/routing/packets/machine-packets.ts': 'e2e/kernel-services.test.ts',
+  'actors/node/routing/nftables/nftables-support.ts': 'e2e/kernel-services.test.ts',
   'actors/node/routing/networks/lan-address-announcer.ts':
     'actors/node/routing/networks/lan-address-announcer.test.ts',
-  'actors/node/routing/packets/nft-packet-program.ts':
-    'actors/node/routing/packets/nft-packet-program.test.ts',
+  'actors/node/routing/nftables/nft-process.ts': 'actors/node/routing/nftables/nft-process.test.ts',
   'actors/node/routing/dns/node-dns-sockets.ts': names,
-  'actors/node/routing/ingress/haproxy/': 'actors/node/routing/ingress/haproxy.test.ts',
-  'actors/node/routing/pods/shell-network-links.ts': links,
-  'actors/node/routing/pods/udp-frame-socket.ts': links,
-  'actors/node/routing/pods/udp-way-probes.ts': links,
+  'actors/node/ingress/haproxy/': 'actors/node/ingress/haproxy.test.ts',
+  'actors/node/routing/pod-network/shell-network-links.ts': links,
+  'actors/node/routing/pod-network/udp-frame-socket.ts': links,
+  'actors/node/routing/pod-network/udp-path-probes.ts': links,
   'actors/node/images/disk-blob-files.ts': 'actors/node/images/image-adapters.test.ts',
-  'actors/node/images/disk-kept-blobs.ts': 'cli/images-load.test.ts',
+  'actors/node/images/disk-loaded-blobs.ts': 'cli/images-load.test.ts',
   'actors/node/images/https-registries.ts': 'actors/node/images/image-adapters.test.ts',
-  'actors/node/images/loopback-image-door.ts': 'actors/node/images/image-adapters.test.ts',
+  'actors/node/images/loopback-image-server.ts': 'actors/node/images/image-adapters.test.ts',
   'actors/node/containers/volumes/node-pod-keys.ts': 'nothing of the outside fails here',
-  'actors/node/copies/copy-files.ts': 'actors/node/copies/copy-programs.test.ts',
-  'actors/node/copies/drbd-devices.ts': 'actors/node/copies/drbd-devices.test.ts',
-  'actors/node/copies/limited-program.ts': 'actors/node/copies/copy-programs.test.ts',
-  'actors/peer/host/crash-record.ts': 'actors/peer/crash-record.test.ts',
-  'actors/peer/host/host-drivers.ts': files,
-  'actors/peer/host/host-logs.ts': 'nothing of the outside fails here',
+  'actors/node/storage/drbd/replica-files.ts': 'actors/node/storage/drbd/drbd-programs.test.ts',
+  'actors/node/storage/drbd/drbd-devices.ts': 'actors/node/storage/drbd/drbd-devices.test.ts',
+  'actors/node/storage/drbd/limited-program.ts': 'actors/node/storage/drbd/drbd-programs.test.ts',
+  'actors/peer/safe-mode/crash-record.ts': 'actors/peer/safe-mode/crash-record.test.ts',
+  'actors/peer/containers/adapters.ts': files,
+  'actors/peer/logs/adapters.ts': 'nothing of the outside fails here',
   'actors/peer/host/host-machine.ts': machine,
-  'actors/peer/host/host-metrics.ts': 'nothing of the outside fails here',
-  'actors/peer/host/host-probe.ts': files,
-  'actors/peer/host/host-proxy.ts': 'nothing of the outside fails here',
+  'actors/peer/metrics/adapters.ts': 'nothing of the outside fails here',
+  'actors/peer/health/probe/adapters.ts': files,
+  'actors/peer/ingress/adapters.ts': 'nothing of the outside fails here',
   'actors/peer/host/host-removal.ts': 'acceptance/install.test.ts',
-  'actors/peer/host/host-restoration.ts': 'e2e/backup.test.ts',
-  'actors/peer/host/host-volumes.ts': 'nothing of the outside fails here',
+  'actors/peer/backup/restore.ts': 'e2e/backup.test.ts',
+  'actors/peer/storage/adapters.ts': 'nothing of the outside fails here',
   'actors/peer/host/stored-peer.ts': files,
-  'actors/peer/host/system-shutdown.ts': 'actors/peer/system-shutdown.test.ts',
+  'actors/peer/host/system-shutdown.ts': 'actors/peer/host/system-shutdown.test.ts',
   'actors/zone/replication/node-lifecycle/tcp-kernel-probe.ts':
     'actors/zone/replication/kernel-probe.test.ts',
-  'actors/zone/alerts/receivers/tell-receiver.ts':
-    'actors/zone/alerts/receivers/tell-receiver.test.ts',
+  'actors/zone/health/receivers/send-notification.ts':
+    'actors/zone/health/receivers/send-notification.test.ts',
   'actors/zone/ingress/acme/https-acme-client.ts':
     'actors/zone/ingress/acme/https-acme-client.test.ts',
 };

@@ -2,7 +2,7 @@
 
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { adapters } from './house-adapters.ts';
+import { adapters } from './adapter-list.ts';
 
 /** From the project's root, without an ending. */
 export const quickTests = (): readonly string[] =>

@@ -1,7 +1,7 @@
 // Ports of loopback for whoever listens at a known place, stops, and must find that place free again.
 
 import { createServer } from 'node:net';
-import { freePorts } from '../cli/flight/ports.ts';
+import { freePorts } from '../cli/demo/ports.ts';
 
 /** Below what kernels hand out for outgoing connections (Linux: 32,768 on), or one of those may sit there meanwhile. */
 const RANGE = { first: 20_000, last: 32_000 } as const;

@@ -5,7 +5,7 @@
 //   mutate --> the caller checks the object --> validate --> written
 
 import type { KindId, KubernetesObject } from '../kinds/kinds.ts';
-import { isConfiguring } from '../objects/admission-record.ts';
+import { isConfiguring } from '../objects/store/admission-record.ts';
 import type { ObjectView } from '../objects/objects.ts';
 import type { AdmissionRequest, Refusal } from './admission-request.ts';
 import type { ChangeRules } from './change-rules.ts';

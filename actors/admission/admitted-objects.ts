@@ -10,8 +10,8 @@ import type { Clock, Random } from '../../runtime/index.ts';
 import { formatFieldErrors } from '../kinds/rules/field-errors.ts';
 import { sameValue } from '../kinds/rules/field-rules.ts';
 import type { KubernetesObject } from '../kinds/kinds.ts';
-import { admissionRevision, underAdmission } from '../objects/admission-record.ts';
-import type { Behalf } from '../objects/behalf.ts';
+import { admissionRevision, underAdmission } from '../objects/store/admission-record.ts';
+import type { Behalf } from '../objects/store/write-origin.ts';
 import type { Objects, ObjectWrite, Proposed, RefusedWrite } from '../objects/objects.ts';
 import { admitPod } from '../objects/pod-admission/admission.ts';
 import { ADMISSION_MS } from './admission.ts';
@@ -22,8 +22,8 @@ import { preparedAgain } from './changed-object.ts';
 import { recharged, withoutExcess } from './changed-charges.ts';
 import { refused } from './refused-write.ts';
 import type { Answer } from './refused-write.ts';
-import { seenWrite } from './seen-write.ts';
-import type { SeenWrite } from './seen-write.ts';
+import { seenWrite } from './observed-write.ts';
+import type { SeenWrite } from './observed-write.ts';
 import { userOfWriter } from './writers.ts';
 
 export interface AdmittedObjectsOptions {

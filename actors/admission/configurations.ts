@@ -1,7 +1,7 @@
 // All webhooks and policies of the zone, compiled once after each change. Without any, asking for them is one look at a flag.
 
 import type { Webhook } from '../kinds/admissionregistration/admission-kinds.ts';
-import { CONFIGURING } from '../objects/admission-record.ts';
+import { CONFIGURING } from '../objects/store/admission-record.ts';
 import type { ObjectView } from '../objects/objects.ts';
 import { compileConditions } from './match-conditions.ts';
 import { boundPolicies } from './policies/bound-policy.ts';

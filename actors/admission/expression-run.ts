@@ -1,11 +1,11 @@
 // Evaluates the expressions of webhooks and policies for one request.
 
-import { Budget } from '../expressions/budget.ts';
-import type { Compiled } from '../expressions/expression.ts';
-import { ExpressionError } from '../expressions/expression-error.ts';
-import { authorizerOf, resourceCheckOf } from '../expressions/library/authorizer.ts';
-import type { AccessAnswer, AccessQuestion } from '../expressions/library/authorizer.ts';
-import type { Value } from '../expressions/values.ts';
+import { Budget } from '../cel/budget.ts';
+import type { Compiled } from '../cel/expression.ts';
+import { ExpressionError } from '../cel/expression-error.ts';
+import { authorizerOf, resourceCheckOf } from '../cel/library/authorizer.ts';
+import type { AccessAnswer, AccessQuestion } from '../cel/library/authorizer.ts';
+import type { Value } from '../cel/values.ts';
 import type { Requester } from '../kinds/kind-definition.ts';
 import type { KubernetesObject } from '../kinds/kinds.ts';
 import type { ServedKind } from '../kinds/served-kinds.ts';
@@ -13,7 +13,7 @@ import type { Convert } from '../objects/conversion/conversion.ts';
 import type { ObjectView } from '../objects/objects.ts';
 import { described } from './admission-request.ts';
 import type { AdmissionRequest } from './admission-request.ts';
-import { shown } from './shown-object.ts';
+import { shown } from './presented-object.ts';
 
 /** What one expression may cost, as in Kubernetes. */
 const CALL_COST_LIMIT = 1_000_000;

@@ -1,7 +1,7 @@
 // The conditions in CEL that a request must fulfil before a webhook or a policy is asked.
 
-import type { Compiled } from '../expressions/expression.ts';
-import { Budget } from '../expressions/budget.ts';
+import type { Compiled } from '../cel/expression.ts';
+import { Budget } from '../cel/budget.ts';
 import type { MatchCondition } from '../kinds/admissionregistration/admission-kinds.ts';
 import { compileAdmission } from '../kinds/admissionregistration/admission-scope.ts';
 import { CONDITIONS_COST_LIMIT, evaluated } from './expression-run.ts';

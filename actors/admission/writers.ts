@@ -1,7 +1,7 @@
 // The names by which webhooks and policies know controllers and peers. They are those of Kubernetes.
 
 import type { Requester } from '../kinds/kind-definition.ts';
-import type { Behalf } from '../objects/behalf.ts';
+import type { Behalf } from '../objects/store/write-origin.ts';
 
 /** Duties whose controller is called otherwise there. */
 const CONTROLLERS: Readonly<Record<string, string>> = {

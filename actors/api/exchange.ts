@@ -6,7 +6,7 @@ import type { KubernetesObject } from '../kinds/kinds.ts';
 import type { ServedKind } from '../kinds/served-kinds.ts';
 import type { Authorization } from './authorization/authorizer.ts';
 import type { GatewayOptions } from './options.ts';
-import type { KeptItems } from './protobuf/kept-items.ts';
+import type { KeptItems } from './protobuf/encoded-cache.ts';
 import { formOf } from './request/accept.ts';
 import type { ApiRequest, ApiResponse, User } from './request/api-request.ts';
 import { json } from './request/api-request.ts';

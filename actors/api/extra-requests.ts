@@ -1,6 +1,6 @@
 // Routes requests for resources outside the kind table to their handlers.
 
-import type { Deed } from '../objects/behalf.ts';
+import type { Deed } from '../objects/store/write-origin.ts';
 import type { GatewayOptions } from './options.ts';
 import type { ExtraColumn, ExtraResource, ExtraResources, ExtraVerb } from './extra-resources.ts';
 import { extraPlace } from './extra-resources.ts';

@@ -3,7 +3,7 @@
 import type { Readable } from 'node:stream';
 import type { Result } from '../../runtime/index.ts';
 import { SKEIN_GROUP } from '../kinds/skein/placement.ts';
-import type { Behalf, Deed } from '../objects/behalf.ts';
+import type { Behalf, Deed } from '../objects/store/write-origin.ts';
 import type { User } from './request/api-request.ts';
 import type { JsonObject } from './request/json-object.ts';
 

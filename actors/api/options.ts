@@ -4,19 +4,19 @@ import type { Store } from '../../consensus/index.ts';
 import type { Ties } from '../../mesh/index.ts';
 import type { Clock, Logger, Random } from '../../runtime/index.ts';
 import type { Admission } from '../admission/admission.ts';
-import type { AccountTokens } from '../objects/account-claims.ts';
+import type { AccountTokens } from '../objects/pki/account-claims.ts';
 import type { Convert } from '../objects/conversion/conversion.ts';
 import type { Objects } from '../objects/objects.ts';
-import type { AskService } from '../objects/services/service-client.ts';
-import type { PodStreams } from '../objects/pod-streams.ts';
-import type { LeafSource } from '../series/leaf.ts';
+import type { AskService } from '../objects/routing/services/service-client.ts';
+import type { PodStreams } from '../objects/containers/pod-streams.ts';
+import type { LeafSource } from '../promql/leaf.ts';
 import type { AuditDesk } from './audit/audit-trail.ts';
 import type { Authorization } from './authorization/authorizer.ts';
 import type { TokenReview } from './authentication.ts';
 import type { ExtraResources } from './extra-resources.ts';
 import type { LevelLimits } from './flow/level-limits.ts';
 import type { User } from './request/api-request.ts';
-import type { AnsweredRequest } from './request-account.ts';
+import type { AnsweredRequest } from './request-labels.ts';
 import type { WatchUse } from './watch/watch-count.ts';
 
 /** The numbers of open watches, of seats in use (an expensive request has several), and of waiting requests. */

@@ -163,7 +163,7 @@ export interface KindForm<K extends KindId> {
   readonly scale?: ScalePaths;
   /** The fields that field selectors can use besides metadata.name and metadata.namespace; a missing field is ''. */
   readonly selectableFields: Readonly<Record<string, (object: Readonly<ObjectTypes[K]>) => string>>;
-  /** What all peers of the zone must know before an object of this kind can be created; see consensus/store/levels.ts. */
+  /** What all peers of the zone must know before an object of this kind can be created; see consensus/store/format-levels.ts. */
   readonly since?: 'alerts' | 'definitions' | 'zones';
 }
 

@@ -2,7 +2,7 @@
 
 import type { Result } from '../../runtime/index.ts';
 import type { KeyValue, Transaction } from '../../consensus/index.ts';
-import type { Behalf } from './behalf.ts';
+import type { Behalf } from './store/write-origin.ts';
 import type { KindId, ObjectKey, ObjectTypes, Stored } from '../kinds/kinds.ts';
 import type { ServedKinds } from '../kinds/served-kinds.ts';
 import type { Labels, Selector } from '../kinds/values/label-selectors.ts';

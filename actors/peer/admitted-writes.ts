@@ -6,17 +6,17 @@ import { createAdmittedObjects } from '../admission/admitted-objects.ts';
 import { createUrlClient } from '../admission/webhooks/url-client.ts';
 import type { WebhookCall } from '../admission/webhooks/webhook-call.ts';
 import { createWebhookClient } from '../admission/webhooks/webhook-client.ts';
-import { answerAccess } from '../api/authorization/access-answers.ts';
+import { answerAccess } from '../api/authorization/access-checks.ts';
 import type { Authorization } from '../api/authorization/authorizer.ts';
 import { changeRules } from '../api/patch/change-rules.ts';
 import type { Store } from '../../consensus/index.ts';
-import type { Behalf } from '../objects/behalf.ts';
+import type { Behalf } from '../objects/store/write-origin.ts';
 import { createConversion } from '../objects/conversion/conversion.ts';
 import type { Convert, HearConverter } from '../objects/conversion/conversion.ts';
 import type { Objects } from '../objects/objects.ts';
-import type { SawCertificate } from '../objects/services/certificate-life.ts';
-import type { AskService } from '../objects/services/service-client.ts';
-import { FOLLOWING_DUTY } from '../zone/federation/following/writer.ts';
+import type { SawCertificate } from '../objects/routing/services/certificate-validity.ts';
+import type { AskService } from '../objects/routing/services/service-client.ts';
+import { FOLLOWING_DUTY } from '../zone/federation/mirroring/mirror-writer.ts';
 import type { PeerPorts } from './peer-ports.ts';
 
 interface AdmittedWritesParts {

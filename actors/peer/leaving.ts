@@ -5,12 +5,12 @@
 import type { PeerParts } from './peer-parts.ts';
 import type { Clock, Result } from '../../runtime/index.ts';
 import { failed, ok, SkeinError, wait } from '../../runtime/index.ts';
-import type { Gateway } from '../api/gateway.ts';
+import type { Gateway } from '../api/api-server.ts';
 import { bodyOf } from '../api/request/api-request.ts';
 import type { Status } from '../api/status.ts';
 import type { Objects } from '../objects/objects.ts';
 import { onlyCopies } from '../objects/storage/replicated-volumes.ts';
-import { onlySnapshots } from '../objects/storage/volume-copies.ts';
+import { onlySnapshots } from '../objects/storage/volume-replicas.ts';
 
 /** How long the Node of a peer that has just started may take to appear in the log. */
 const REGISTERED_MS = 10_000;

@@ -1,20 +1,20 @@
 // Starts the actors that nodes and witnesses both have: the doctor, the node lifecycle and the duties.
 
 import type { GatewayCounters } from '../api/options.ts';
-import { doctorActor, doctorProtocol } from '../node/doctor/doctor-actor.ts';
-import type { ExtensionMemory } from '../node/doctor/extension-memory.ts';
+import { doctorActor, doctorProtocol } from '../node/health/doctor-actor.ts';
+import type { ExtensionMemory } from '../node/health/extension-memory.ts';
 import type { DutyDefinition } from '../zone/duties/duty.ts';
-import type { SurveyMachine } from '../node/doctor/machine-survey.ts';
-import { watchQuorum } from './alert-work.ts';
+import type { SurveyMachine } from '../node/health/machine-survey.ts';
+import { watchQuorum } from './health/alerts.ts';
 import { ownDuties } from './own-duties.ts';
-import { surveyPodNetwork } from './pod-network.ts';
+import { surveyPodNetwork } from './routing/pod-network.ts';
 import { supervision } from './supervision.ts';
-import { surveyWork } from './work-survey.ts';
+import { surveyWork } from './health/node-survey.ts';
 import { nodeLifecycleActor } from '../zone/replication/node-lifecycle/node-lifecycle-actor.ts';
 import { silenceActor } from '../zone/replication/node-lifecycle/silence-actor.ts';
-import { surveyLogs } from './log-work.ts';
-import type { Measuring } from './measuring.ts';
-import type { PodAccess } from './node-basics.ts';
+import { surveyLogs } from './logs/feature.ts';
+import type { Measuring } from './metrics/feature.ts';
+import type { PodAccess } from './containers/node-basics.ts';
 import type { PeerOptions } from './peer-options.ts';
 import type { OpenedParts, Work } from './peer-parts.ts';
 import type { PeerPorts } from './peer-ports.ts';

@@ -12,16 +12,16 @@ import type { NodeVolumes } from '../node/containers/volumes/node-volumes.ts';
 import type { VolumeDisk } from '../node/containers/volumes/volume-disk.ts';
 import type { LogArchive } from '../node/logs/log-archive.ts';
 import type { LogSearch } from '../node/logs/log-search.ts';
-import type { OpenedPackets } from '../node/routing/packets/open-packets.ts';
-import type { HttpProxy } from '../node/routing/ingress/http-proxy.ts';
-import type { PolicyJudge } from '../node/routing/policies/policy-judge.ts';
+import type { OpenedPackets } from '../node/routing/nftables/open-nftables.ts';
+import type { HttpProxy } from '../node/ingress/http-proxy.ts';
+import type { PolicyJudge } from '../node/routing/policies/policy-evaluator.ts';
 import type { RunningPods } from '../node/routing/policies/running-pods.ts';
-import type { FrontBoard } from '../node/routing/front-board.ts';
-import type { WorkingPodNetwork } from '../node/routing/pods/open-pod-network.ts';
+import type { FrontBoard } from '../node/routing/listener-status.ts';
+import type { WorkingPodNetwork } from '../node/routing/pod-network/open-pod-network.ts';
 import type { Objects } from '../objects/objects.ts';
-import type { CharterDesk } from '../objects/zones/charter.ts';
-import type { SecretKeyKeeping } from '../zone/admission/secret-key-keeping.ts';
-import type { NodeProbe } from './probe/probe-run.ts';
+import type { CharterDesk } from '../objects/federation/charter.ts';
+import type { SecretKeyKeeping } from '../zone/pki/secret-key-distribution.ts';
+import type { NodeProbe } from './health/probe/probe-run.ts';
 
 /** The parts that exist as soon as the log is open. */
 export interface OpenedParts {

@@ -2,8 +2,8 @@
 
 import type { StoreView } from '../../consensus/index.ts';
 import { prefixEnd } from '../../consensus/index.ts';
-import { parsePeer, peersEnd, peersPrefix, sealedAuthorityKey } from '../zone/admission/records.ts';
-import { keyIdsIn, secretBoxKey } from '../zone/admission/secret-keys.ts';
+import { parsePeer, peersEnd, peersPrefix, sealedAuthorityKey } from '../zone/pki/records.ts';
+import { keyIdsIn, secretBoxKey } from '../zone/pki/secret-keys.ts';
 import { parseStoreKey } from '../objects/store/object-keys.ts';
 
 export interface StateSummary {

@@ -1,7 +1,7 @@
 // What a witness does instead of work: it waits to be let in, and reaches pods on other nodes.
 
 import { createPodStreams } from '../node/containers/streams/mesh-pod-streams.ts';
-import type { PodStreams } from '../objects/pod-streams.ts';
+import type { PodStreams } from '../objects/containers/pod-streams.ts';
 import { failed, SkeinError, wait } from '../../runtime/index.ts';
 import type { OpenedParts } from './peer-parts.ts';
 import type { PeerOptions } from './peer-options.ts';

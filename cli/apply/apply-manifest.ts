@@ -5,12 +5,12 @@
 //                                └--409--> GET again
 
 import { isDeepStrictEqual } from 'node:util';
-import type { Client } from '../client.ts';
-import { isConflict, isForbidden, isNotFound, refused } from '../failure.ts';
-import type { Resource, Resources } from '../resources.ts';
-import { pathOf } from '../resources.ts';
-import type { ApiObject } from '../watch.ts';
-import { withQuery } from '../watch.ts';
+import type { Client } from '../client/client.ts';
+import { isConflict, isForbidden, isNotFound, refused } from '../shell/failure.ts';
+import type { Resource, Resources } from '../client/resources.ts';
+import { pathOf } from '../client/resources.ts';
+import type { ApiObject } from '../client/watch.ts';
+import { withQuery } from '../client/watch.ts';
 import type { Manifest } from './manifests.ts';
 import { LAST_APPLIED, MANAGER, takeOver } from './takeover.ts';
 

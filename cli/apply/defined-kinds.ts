@@ -1,6 +1,6 @@
 // The kinds that the definitions among some manifests bring, so that one file may hold a kind and its objects.
 
-import type { Resource } from '../resources.ts';
+import type { Resource } from '../client/resources.ts';
 import type { Manifest } from './manifests.ts';
 
 interface Definition {

@@ -1,8 +1,8 @@
 // Reads the objects of -f, and finds the kind and the namespace of each.
 
-import type { Invocation } from '../command.ts';
-import { eachOf } from '../command.ts';
-import { indexResources } from '../resources.ts';
+import type { Invocation } from '../shell/command.ts';
+import { eachOf } from '../shell/command.ts';
+import { indexResources } from '../client/resources.ts';
 import type { Placed } from './apply-manifest.ts';
 import { placeManifest } from './apply-manifest.ts';
 import { definedKinds } from './defined-kinds.ts';

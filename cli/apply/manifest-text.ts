@@ -3,9 +3,9 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { abortWithin } from '../../runtime/index.ts';
-import { refused } from '../failure.ts';
-import type { Terminal } from '../terminal.ts';
-import { readInputBytes } from '../terminal.ts';
+import { refused } from '../shell/failure.ts';
+import type { Terminal } from '../shell/terminal.ts';
+import { readInputBytes } from '../shell/terminal.ts';
 
 export interface ManifestText {
   /** The source as shown in messages: a path, an address, or `standard input`. */

@@ -1,8 +1,8 @@
 // Reads manifests: splits texts into documents, and lists into objects.
 
 import { readYaml } from '../../runtime/index.ts';
-import { refused, wrongUsage } from '../failure.ts';
-import type { Terminal } from '../terminal.ts';
+import { refused, wrongUsage } from '../shell/failure.ts';
+import type { Terminal } from '../shell/terminal.ts';
 import { textsOf } from './manifest-text.ts';
 
 /** An object as its author wrote it. */

@@ -1,11 +1,11 @@
 // Deletes objects that were applied earlier but are missing in the manifests now, as `kubectl apply --prune` does.
 
-import type { Client } from '../client.ts';
-import { refused } from '../failure.ts';
-import type { Resource, Resources } from '../resources.ts';
-import { pathOf } from '../resources.ts';
-import type { ApiList } from '../watch.ts';
-import { withQuery } from '../watch.ts';
+import type { Client } from '../client/client.ts';
+import { refused } from '../shell/failure.ts';
+import type { Resource, Resources } from '../client/resources.ts';
+import { pathOf } from '../client/resources.ts';
+import type { ApiList } from '../client/watch.ts';
+import { withQuery } from '../client/watch.ts';
 import type { Placed } from './apply-manifest.ts';
 import { LAST_APPLIED } from './takeover.ts';
 

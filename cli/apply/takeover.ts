@@ -4,7 +4,7 @@
 //
 // Otherwise a field that is removed from the manifest would stay in the object, because its old manager still owns it.
 
-import type { Client, Json } from '../client.ts';
+import type { Client, Json } from '../client/client.ts';
 
 /** Both tools store the last applied manifest here, and the server keeps it up to date. */
 export const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';

@@ -1,9 +1,9 @@
 // `skein alerts silence`, `skein alerts unsilence`: hear nothing for a while about what is known.
 
-import type { Command } from '../command.ts';
-import { selectorFlag } from '../command.ts';
-import { parseSeconds } from '../durations.ts';
-import { EXIT, wrongUsage } from '../failure.ts';
+import type { Command } from '../shell/command.ts';
+import { selectorFlag } from '../shell/command.ts';
+import { parseSeconds } from '../shell/durations.ts';
+import { EXIT, wrongUsage } from '../shell/failure.ts';
 import { formatTable } from '../output/table.ts';
 import { SKEIN_API } from './alerts.ts';
 

@@ -1,8 +1,8 @@
 // `skein alerts to`, `skein alerts test`: whom the cluster tells what is wrong, and whether that arrives.
 
-import type { Client } from '../client.ts';
-import type { Command } from '../command.ts';
-import { EXIT, isConflict, refused, wrongUsage } from '../failure.ts';
+import type { Client } from '../client/client.ts';
+import type { Command } from '../shell/command.ts';
+import { EXIT, isConflict, refused, wrongUsage } from '../shell/failure.ts';
 import { SKEIN_API } from './alerts.ts';
 
 const SECRETS = '/api/v1/namespaces/kube-system/secrets';

@@ -1,10 +1,10 @@
 // `skein alerts`: what is wrong for so long that somebody has to know, since when, and who was told.
 
-import type { Client } from '../client.ts';
-import type { Command } from '../command.ts';
-import { namespaceFlag } from '../command.ts';
-import { agoText } from '../durations.ts';
-import { EXIT, isForbidden, isNotFound, wrongUsage } from '../failure.ts';
+import type { Client } from '../client/client.ts';
+import type { Command } from '../shell/command.ts';
+import { namespaceFlag } from '../shell/command.ts';
+import { agoText } from '../shell/durations.ts';
+import { EXIT, isForbidden, isNotFound, wrongUsage } from '../shell/failure.ts';
 import { formatValue, outputFormat } from '../output/object-output.ts';
 import { formatTable, visible } from '../output/table.ts';
 

@@ -5,12 +5,12 @@ import { applyManifest, foreseenOutcome } from '../apply/apply-manifest.ts';
 import { filedObjects } from '../apply/filed-objects.ts';
 import type { Manifest } from '../apply/manifests.ts';
 import { forgottenObjects, prunedKinds } from '../apply/prune.ts';
-import type { Command, Invocation } from '../command.ts';
-import { eachOf, namespaceFlag, selectorFlag } from '../command.ts';
-import type { Arguments, FlagDefinitions } from '../flags.ts';
-import { wrongUsage } from '../failure.ts';
-import { fullName, pathOf } from '../resources.ts';
-import { withQuery } from '../watch.ts';
+import type { Command, Invocation } from '../shell/command.ts';
+import { eachOf, namespaceFlag, selectorFlag } from '../shell/command.ts';
+import type { Arguments, FlagDefinitions } from '../shell/flags.ts';
+import { wrongUsage } from '../shell/failure.ts';
+import { fullName, pathOf } from '../client/resources.ts';
+import { withQuery } from '../client/watch.ts';
 
 /** The flags of commands that read manifests. */
 export const fileFlags: FlagDefinitions = {

@@ -4,9 +4,9 @@
 //   rotate --finish  --> the old ones end
 
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Client } from '../client.ts';
-import type { Command } from '../command.ts';
-import { EXIT, refused, wrongUsage } from '../failure.ts';
+import type { Client } from '../client/client.ts';
+import type { Command } from '../shell/command.ts';
+import { EXIT, refused, wrongUsage } from '../shell/failure.ts';
 
 const NAME = 'authority rotate';
 const PATH = '/apis/skein.dev/v1/authorityrotations';

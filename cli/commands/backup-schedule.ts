@@ -1,11 +1,11 @@
 // `skein backup schedule`: has the cluster make backups by itself, shows how that goes, and ends it.
 
-import type { Client } from '../client.ts';
-import type { Command, Invocation } from '../command.ts';
-import { parseSeconds } from '../durations.ts';
-import { isNotFound, refused, wrongUsage } from '../failure.ts';
-import { givenPassphrase, passphraseFlag } from '../passphrase.ts';
-import { assertFreezeHasVolumes, volumeFlags } from '../volumes/volume-flags.ts';
+import type { Client } from '../client/client.ts';
+import type { Command, Invocation } from '../shell/command.ts';
+import { parseSeconds } from '../shell/durations.ts';
+import { isNotFound, refused, wrongUsage } from '../shell/failure.ts';
+import { givenPassphrase, passphraseFlag } from '../backup/passphrase.ts';
+import { assertFreezeHasVolumes, volumeFlags } from '../storage/volume-flags.ts';
 
 const NAME = 'backup schedule';
 const PATH = '/apis/skein.dev/v1/backupschedules';

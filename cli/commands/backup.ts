@@ -6,13 +6,13 @@ import { createWriteStream, existsSync } from 'node:fs';
 import { rename, rm } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import type { Client } from '../client.ts';
-import type { Command, Invocation } from '../command.ts';
-import { asFailure, EXIT, refused, unreachablePeer, wrongUsage } from '../failure.ts';
-import { givenPassphrase, passphraseFlag } from '../passphrase.ts';
-import { boundClaims, saveClaims } from '../volumes/claim-data.ts';
-import type { SavedClaim } from '../volumes/frozen-claim.ts';
-import { assertFreezeHasVolumes, volumeFlags } from '../volumes/volume-flags.ts';
+import type { Client } from '../client/client.ts';
+import type { Command, Invocation } from '../shell/command.ts';
+import { asFailure, EXIT, refused, unreachablePeer, wrongUsage } from '../shell/failure.ts';
+import { givenPassphrase, passphraseFlag } from '../backup/passphrase.ts';
+import { boundClaims, saveClaims } from '../storage/claim-data.ts';
+import type { SavedClaim } from '../storage/frozen-claim.ts';
+import { assertFreezeHasVolumes, volumeFlags } from '../storage/volume-flags.ts';
 
 const BACKUPS_PATH = '/apis/skein.dev/v1/backups';
 

@@ -1,10 +1,10 @@
 // `skein completion SHELL`: prints a script for completion in a shell. The script asks `skein` for candidates.
 
-import type { Command } from '../command.ts';
-import { wrongUsage } from '../failure.ts';
+import type { Command } from '../shell/command.ts';
+import { wrongUsage } from '../shell/failure.ts';
 import { bashReplies, splitLine } from '../completion/shell-line.ts';
 import { FILES, suggest } from '../completion/suggestions.ts';
-import type { Terminal } from '../terminal.ts';
+import type { Terminal } from '../shell/terminal.ts';
 
 const NAME = 'completion';
 
@@ -70,7 +70,7 @@ async function answer(shell: string, given: readonly string[], terminal: Termina
   const isBash = shell === 'bash';
   const words = isBash ? splitLine(given[0] ?? '').slice(1) : given;
   // Imported only here, because the command table contains this command too.
-  const { commands } = await import('../command-table.ts');
+  const { commands } = await import('../shell/command-table.ts');
   const found = await suggest(words, commands, terminal);
   const names = found.filter((one) => one !== FILES);
   const replies = isBash ? bashReplies(names, given[0] ?? '', given[1] ?? '') : names;

@@ -1,11 +1,11 @@
 // `skein cordon` and `skein uncordon`: whether new pods may be scheduled on a node.
 
-import type { Client } from '../client.ts';
-import type { Command } from '../command.ts';
-import { wrongUsage } from '../failure.ts';
-import type { Resources } from '../resources.ts';
-import { fullName, pathOf } from '../resources.ts';
-import type { ApiObject } from '../watch.ts';
+import type { Client } from '../client/client.ts';
+import type { Command } from '../shell/command.ts';
+import { wrongUsage } from '../shell/failure.ts';
+import type { Resources } from '../client/resources.ts';
+import { fullName, pathOf } from '../client/resources.ts';
+import type { ApiObject } from '../client/watch.ts';
 
 /** Sets spec.unschedulable; false when it had that value already. */
 export async function setUnschedulable(

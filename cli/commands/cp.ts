@@ -6,12 +6,12 @@ import { PassThrough, Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import type { ExtractOptions } from 'tar-fs';
 import { extract, pack } from 'tar-fs';
-import type { Command, Invocation } from '../command.ts';
-import { namespaceFlag } from '../command.ts';
-import { runExec } from '../exec-socket.ts';
-import { refused, wrongUsage } from '../failure.ts';
-import { pathTo } from '../joined-terminal.ts';
-import { pathOf } from '../resources.ts';
+import type { Command, Invocation } from '../shell/command.ts';
+import { namespaceFlag } from '../shell/command.ts';
+import { runExec } from '../streams/exec-socket.ts';
+import { refused, wrongUsage } from '../shell/failure.ts';
+import { pathTo } from '../streams/joined-terminal.ts';
+import { pathOf } from '../client/resources.ts';
 
 const NAME = 'cp';
 /** How much of the error output in the container is kept. */

@@ -1,10 +1,10 @@
 // `skein create token NAME`: prints a token with which a program can use the API as a service account.
 
-import type { Command } from '../command.ts';
-import { namespaceFlag } from '../command.ts';
-import { parseSeconds } from '../durations.ts';
-import { wrongUsage } from '../failure.ts';
-import { pathOf } from '../resources.ts';
+import type { Command } from '../shell/command.ts';
+import { namespaceFlag } from '../shell/command.ts';
+import { parseSeconds } from '../shell/durations.ts';
+import { wrongUsage } from '../shell/failure.ts';
+import { pathOf } from '../client/resources.ts';
 
 const NAME = 'create token';
 

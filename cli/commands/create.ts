@@ -1,16 +1,16 @@
 // `skein create`: creates objects from files or from a few flags.
 
 import { filedObjects } from '../apply/filed-objects.ts';
-import type { Command, Invocation } from '../command.ts';
-import { eachOf, namespaceFlag } from '../command.ts';
+import type { Command, Invocation } from '../shell/command.ts';
+import { eachOf, namespaceFlag } from '../shell/command.ts';
 import { accessMakers } from '../create/access-makers.ts';
 import { dataMakers } from '../create/data-makers.ts';
 import { createCommandOf } from '../create/maker.ts';
 import { networkMakers } from '../create/network-makers.ts';
 import { policyMakers } from '../create/policy-makers.ts';
 import { workloadMakers } from '../create/workload-makers.ts';
-import { deedFlags, deedsOf, makeObject } from '../deeds.ts';
-import { wrongUsage } from '../failure.ts';
+import { deedFlags, deedsOf, makeObject } from '../objects/write-options.ts';
+import { wrongUsage } from '../shell/failure.ts';
 import { fileFlags } from './apply.ts';
 import { createTokenCommand } from './create-token.ts';
 

@@ -1,14 +1,14 @@
 // `skein delete`: deletes objects from a file, by name or by labels, and waits until they are gone.
 
 import { filedObjects } from '../apply/filed-objects.ts';
-import type { Command, Invocation } from '../command.ts';
-import { eachOf, namespaceFlag, selectorFlag } from '../command.ts';
-import { isNotFound, wrongUsage } from '../failure.ts';
-import type { Resource } from '../resources.ts';
-import { fullName, pathOf, targetsOf } from '../resources.ts';
-import type { ApiList, ApiObject } from '../watch.ts';
-import { waitUntil, withQuery } from '../watch.ts';
-import { parseSeconds } from '../durations.ts';
+import type { Command, Invocation } from '../shell/command.ts';
+import { eachOf, namespaceFlag, selectorFlag } from '../shell/command.ts';
+import { isNotFound, wrongUsage } from '../shell/failure.ts';
+import type { Resource } from '../client/resources.ts';
+import { fullName, pathOf, targetsOf } from '../client/resources.ts';
+import type { ApiList, ApiObject } from '../client/watch.ts';
+import { waitUntil, withQuery } from '../client/watch.ts';
+import { parseSeconds } from '../shell/durations.ts';
 import { fileFlags } from './apply.ts';
 
 /** The time limit without --timeout, longer than common grace periods. */

@@ -1,12 +1,12 @@
 // `skein describe KIND NAME`: the details of objects, with their events.
 
-import type { Command } from '../command.ts';
-import { namespaceFlag, selectorFlag } from '../command.ts';
+import type { Command } from '../shell/command.ts';
+import { namespaceFlag, selectorFlag } from '../shell/command.ts';
 import { describeObject } from '../describe/describe-object.ts';
-import { refused } from '../failure.ts';
-import { pathOf, targetsOf } from '../resources.ts';
-import type { ApiList, ApiObject } from '../watch.ts';
-import { withQuery } from '../watch.ts';
+import { refused } from '../shell/failure.ts';
+import { pathOf, targetsOf } from '../client/resources.ts';
+import type { ApiList, ApiObject } from '../client/watch.ts';
+import { withQuery } from '../client/watch.ts';
 
 /** The most objects that are described at once, since each needs several requests. */
 const OBJECTS_LIMIT = 500;

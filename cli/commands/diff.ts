@@ -8,13 +8,13 @@ import { join } from 'node:path';
 import { applyManifest, placeManifests } from '../apply/apply-manifest.ts';
 import type { Placed } from '../apply/apply-manifest.ts';
 import { readManifests } from '../apply/manifests.ts';
-import type { Client } from '../client.ts';
-import type { Command } from '../command.ts';
-import { namespaceFlag } from '../command.ts';
-import { asFailure, CommandFailure, EXIT, refused } from '../failure.ts';
+import type { Client } from '../client/client.ts';
+import type { Command } from '../shell/command.ts';
+import { namespaceFlag } from '../shell/command.ts';
+import { asFailure, CommandFailure, EXIT, refused } from '../shell/failure.ts';
 import { documentOf, formatValue } from '../output/object-output.ts';
-import type { Terminal } from '../terminal.ts';
-import type { ApiObject } from '../watch.ts';
+import type { Terminal } from '../shell/terminal.ts';
+import type { ApiObject } from '../client/watch.ts';
 import { fileFlags } from './apply.ts';
 
 /** Exit code 1 means that there are differences, so errors use a higher one. */

@@ -1,8 +1,8 @@
 // `skein doctor --probe`: asks a peer to run real pods on nodes, and formats what they found.
 
 import { once } from 'node:events';
-import type { Client } from '../client.ts';
-import { isNotFound, refused } from '../failure.ts';
+import type { Client } from '../client/client.ts';
+import { isNotFound, refused } from '../shell/failure.ts';
 
 interface ProbeStep {
   readonly outcome: 'passed' | 'failed' | 'warning' | 'skipped';

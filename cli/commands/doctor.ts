@@ -1,8 +1,8 @@
 // `skein doctor`: finds problems between the peers, each with its reason and what to do.
 
-import type { Command } from '../command.ts';
-import { agoText } from '../durations.ts';
-import { EXIT, wrongUsage } from '../failure.ts';
+import type { Command } from '../shell/command.ts';
+import { agoText } from '../shell/durations.ts';
+import { EXIT, wrongUsage } from '../shell/failure.ts';
 import { probeText, requestProbe } from './doctor-probe.ts';
 import { formatValue, outputFormat } from '../output/object-output.ts';
 

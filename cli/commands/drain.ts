@@ -4,14 +4,14 @@
 //                                         └--accepted--> wait until it is gone
 
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Command, Invocation } from '../command.ts';
-import { CommandFailure, EXIT, isNotFound, refused, wrongUsage } from '../failure.ts';
-import { localClaims } from '../local-data.ts';
-import { pathOf } from '../resources.ts';
-import type { ApiList, ApiObject } from '../watch.ts';
-import { waitUntil, withQuery } from '../watch.ts';
+import type { Command, Invocation } from '../shell/command.ts';
+import { CommandFailure, EXIT, isNotFound, refused, wrongUsage } from '../shell/failure.ts';
+import { localClaims } from '../storage/local-data.ts';
+import { pathOf } from '../client/resources.ts';
+import type { ApiList, ApiObject } from '../client/watch.ts';
+import { waitUntil, withQuery } from '../client/watch.ts';
 import { nodeNames, setUnschedulable } from './cordon.ts';
-import { parseSeconds } from '../durations.ts';
+import { parseSeconds } from '../shell/durations.ts';
 
 /** If a disruption budget forbids an eviction, it is tried again after this time. */
 const RETRY_MS = 2_000;

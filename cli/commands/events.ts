@@ -1,17 +1,17 @@
 // `skein events`: lists events, the newest last.
 
-import type { Command, Invocation } from '../command.ts';
-import { namespaceFlag } from '../command.ts';
-import { agoText, parseSeconds } from '../durations.ts';
-import { wrongUsage } from '../failure.ts';
+import type { Command, Invocation } from '../shell/command.ts';
+import { namespaceFlag } from '../shell/command.ts';
+import { agoText, parseSeconds } from '../shell/durations.ts';
+import { wrongUsage } from '../shell/failure.ts';
 import { objectPrinter } from '../output/object-printer.ts';
 import { cellText, createRowPrinter } from '../output/table.ts';
-import { momentOf } from '../logs/asked-logs.ts';
+import { momentOf } from '../logs/requested-logs.ts';
 import { pastEvents } from '../logs/past-events.ts';
-import type { Resource } from '../resources.ts';
-import { pathOf, targetsOf } from '../resources.ts';
-import type { ApiList, ApiObject } from '../watch.ts';
-import { watchFrom, withQuery } from '../watch.ts';
+import type { Resource } from '../client/resources.ts';
+import { pathOf, targetsOf } from '../client/resources.ts';
+import type { ApiList, ApiObject } from '../client/watch.ts';
+import { watchFrom, withQuery } from '../client/watch.ts';
 
 const NAME = 'events';
 const TYPES = ['Normal', 'Warning'];

@@ -1,8 +1,8 @@
 // `skein eviction`: shows and changes how long the pods of a silent node wait before they are replaced and deleted.
 
-import type { Command } from '../command.ts';
-import { parseSeconds } from '../durations.ts';
-import { wrongUsage } from '../failure.ts';
+import type { Command } from '../shell/command.ts';
+import { parseSeconds } from '../shell/durations.ts';
+import { wrongUsage } from '../shell/failure.ts';
 import { formatValue, outputFormat } from '../output/object-output.ts';
 import { formatTable } from '../output/table.ts';
 

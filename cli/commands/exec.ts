@@ -1,11 +1,11 @@
 // `skein exec POD -- CMD…`: runs a command in a container and exits with that command's code.
 
-import type { Command, Invocation } from '../command.ts';
-import { namespaceFlag } from '../command.ts';
-import { wrongUsage } from '../failure.ts';
-import { joinTerminal } from '../joined-terminal.ts';
-import { findPods } from '../pod-choice.ts';
-import { pathOf } from '../resources.ts';
+import type { Command, Invocation } from '../shell/command.ts';
+import { namespaceFlag } from '../shell/command.ts';
+import { wrongUsage } from '../shell/failure.ts';
+import { joinTerminal } from '../streams/joined-terminal.ts';
+import { findPods } from '../objects/pod-choice.ts';
+import { pathOf } from '../client/resources.ts';
 
 function wordsOf({ args }: Invocation): {
   readonly target: string;

@@ -1,11 +1,11 @@
 // `skein explain KIND.FIELD`: describes the fields of a kind.
 
-import type { Command } from '../command.ts';
-import { wrongUsage } from '../failure.ts';
-import type { Schema, Schemas } from '../open-schema.ts';
-import { readSchemas } from '../open-schema.ts';
-import type { Resource, Resources } from '../resources.ts';
-import { groupVersion } from '../resources.ts';
+import type { Command } from '../shell/command.ts';
+import { wrongUsage } from '../shell/failure.ts';
+import type { Schema, Schemas } from '../client/openapi-schema.ts';
+import { readSchemas } from '../client/openapi-schema.ts';
+import type { Resource, Resources } from '../client/resources.ts';
+import { groupVersion } from '../client/resources.ts';
 
 const NAME = 'explain';
 const LINE = 76;

@@ -1,7 +1,7 @@
 // `skein expose KIND/NAME`: creates a Service for the pods of a workload or of another Service.
 
-import type { Command } from '../command.ts';
-import { eachOf, namespaceFlag } from '../command.ts';
+import type { Command } from '../shell/command.ts';
+import { eachOf, namespaceFlag } from '../shell/command.ts';
 import {
   givenFields,
   makeBuilt,
@@ -11,14 +11,14 @@ import {
   portOf,
 } from '../create/maker.ts';
 import type { Fields } from '../create/maker.ts';
-import { deedFlags, deedsOf } from '../deeds.ts';
-import { refused, wrongUsage } from '../failure.ts';
-import { askedByName, objectsOf } from '../objects-asked.ts';
+import { deedFlags, deedsOf } from '../objects/write-options.ts';
+import { refused, wrongUsage } from '../shell/failure.ts';
+import { askedByName, objectsOf } from '../objects/object-selection.ts';
 import type { Found } from '../output/object-output.ts';
-import { fullName } from '../resources.ts';
-import type { ApiObject } from '../watch.ts';
+import { fullName } from '../client/resources.ts';
+import type { ApiObject } from '../client/watch.ts';
 import { fileFlags } from './apply.ts';
-import type { Arguments } from '../flags.ts';
+import type { Arguments } from '../shell/flags.ts';
 
 const NAME = 'expose';
 const TYPES = ['ClusterIP', 'NodePort', 'LoadBalancer', 'ExternalName'];

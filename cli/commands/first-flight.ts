@@ -2,10 +2,10 @@
 
 import { join } from 'node:path';
 import { packageProgram } from '../../runtime/index.ts';
-import type { Command } from '../command.ts';
-import { wrongUsage } from '../failure.ts';
-import { fly } from '../flight/flight.ts';
-import { pinnedPort } from '../flight/ports.ts';
+import type { Command } from '../shell/command.ts';
+import { wrongUsage } from '../shell/failure.ts';
+import { fly } from '../demo/demo.ts';
+import { pinnedPort } from '../demo/ports.ts';
 
 export const firstFlightCommand: Command = {
   name: 'first-flight',

@@ -1,11 +1,11 @@
 // `skein get KIND [NAME]`: prints objects as the server's table, or in a format of -o.
 
-import type { Command, Invocation } from '../command.ts';
-import { namespaceFlag, selectorFlag } from '../command.ts';
-import type { Client } from '../client.ts';
-import { asFailure, CommandFailure, EXIT, isNotFound, wrongUsage } from '../failure.ts';
-import type { Asked, Selection } from '../objects-asked.ts';
-import { askedObjects, objectsOf, pagesOf } from '../objects-asked.ts';
+import type { Command, Invocation } from '../shell/command.ts';
+import { namespaceFlag, selectorFlag } from '../shell/command.ts';
+import type { Client } from '../client/client.ts';
+import { asFailure, CommandFailure, EXIT, isNotFound, wrongUsage } from '../shell/failure.ts';
+import type { Asked, Selection } from '../objects/object-selection.ts';
+import { askedObjects, objectsOf, pagesOf } from '../objects/object-selection.ts';
 import type { Found } from '../output/object-output.ts';
 import type { ObjectPrinter } from '../output/object-printer.ts';
 import { objectPrinter } from '../output/object-printer.ts';
@@ -13,11 +13,11 @@ import type { ServerTable, TablePrinter } from '../output/server-table.ts';
 import { createTablePrinter, TABLE_TYPE, withZone } from '../output/server-table.ts';
 import type { Sorting } from '../output/sorting.ts';
 import { sortingBy } from '../output/sorting.ts';
-import type { Resource } from '../resources.ts';
-import { fullName, pathOf } from '../resources.ts';
-import { ALL_ZONES } from '../session.ts';
-import type { ApiList, ApiObject } from '../watch.ts';
-import { watchFrom, withQuery } from '../watch.ts';
+import type { Resource } from '../client/resources.ts';
+import { fullName, pathOf } from '../client/resources.ts';
+import { ALL_ZONES } from '../client/session.ts';
+import type { ApiList, ApiObject } from '../client/watch.ts';
+import { watchFrom, withQuery } from '../client/watch.ts';
 import { fileFlags } from './apply.ts';
 
 /** The requested objects and the output format. */

@@ -1,7 +1,7 @@
 // `skein images` and `skein images set`: which peer has which images, and how they come to the cluster.
 
-import type { Command } from '../command.ts';
-import { wrongUsage } from '../failure.ts';
+import type { Command } from '../shell/command.ts';
+import { wrongUsage } from '../shell/failure.ts';
 import { bytesText } from '../output/amounts.ts';
 import { formatValue, outputFormat } from '../output/object-output.ts';
 import { formatTable } from '../output/table.ts';

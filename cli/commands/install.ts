@@ -1,7 +1,7 @@
 // `skein install`: makes a peer a service of this machine, or changes that service.
 
-import type { Command } from '../command.ts';
-import { wrongUsage } from '../failure.ts';
+import type { Command } from '../shell/command.ts';
+import { wrongUsage } from '../shell/failure.ts';
 import { installFlags } from '../service/service-flags.ts';
 import { assertServices } from '../service/systemd.ts';
 

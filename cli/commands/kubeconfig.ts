@@ -1,10 +1,10 @@
 // `skein kubeconfig`: prints a kubeconfig with a context for each zone, or each peer, for kubectl and other machines.
 
-import type { Client } from '../client.ts';
-import type { Command } from '../command.ts';
-import { kubeconfigText } from '../kubeconfig-text.ts';
-import type { PeerAccess } from '../kubeconfig.ts';
-import { accessTo, knownZones } from '../zone-choice.ts';
+import type { Client } from '../client/client.ts';
+import type { Command } from '../shell/command.ts';
+import { kubeconfigText } from '../kubeconfig/kubeconfig-text.ts';
+import type { PeerAccess } from '../kubeconfig/kubeconfig.ts';
+import { accessTo, knownZones } from '../federation/zone-choice.ts';
 import type { PeerObject } from './peers.ts';
 import { PEERS_PATH } from './peers.ts';
 

@@ -1,13 +1,13 @@
 // `skein label` and `skein annotate`: set and remove labels and annotations of objects.
 
-import type { Command, Invocation } from '../command.ts';
-import { namespaceFlag, selectorFlag } from '../command.ts';
-import { refused, wrongUsage } from '../failure.ts';
-import type { Resource, Resources } from '../resources.ts';
-import { fullName, pathOf, targetsOf } from '../resources.ts';
-import type { Session } from '../session.ts';
-import type { ApiList, ApiObject } from '../watch.ts';
-import { withQuery } from '../watch.ts';
+import type { Command, Invocation } from '../shell/command.ts';
+import { namespaceFlag, selectorFlag } from '../shell/command.ts';
+import { refused, wrongUsage } from '../shell/failure.ts';
+import type { Resource, Resources } from '../client/resources.ts';
+import { fullName, pathOf, targetsOf } from '../client/resources.ts';
+import type { Session } from '../client/session.ts';
+import type { ApiList, ApiObject } from '../client/watch.ts';
+import { withQuery } from '../client/watch.ts';
 
 type Field = 'labels' | 'annotations';
 

@@ -1,8 +1,8 @@
 // `skein leave`: a peer drains its node, hands over its vote, leaves the cluster and exits.
 
-import type { Command } from '../command.ts';
-import { refused, wrongUsage } from '../failure.ts';
-import { localClaims } from '../local-data.ts';
+import type { Command } from '../shell/command.ts';
+import { refused, wrongUsage } from '../shell/failure.ts';
+import { localClaims } from '../storage/local-data.ts';
 import type { PeerStatus } from './status.ts';
 import { STATUS_PATH } from './status.ts';
 

@@ -1,9 +1,9 @@
 // `skein logs`: prints what containers write or wrote: of one pod, or found in the logs of all peers.
 
 import { pipeline } from 'node:stream/promises';
-import type { Client } from '../client.ts';
-import type { Command, Invocation } from '../command.ts';
-import { namespaceFlag, selectorFlag } from '../command.ts';
+import type { Client } from '../client/client.ts';
+import type { Command, Invocation } from '../shell/command.ts';
+import { namespaceFlag, selectorFlag } from '../shell/command.ts';
 import {
   CommandFailure,
   EXIT,
@@ -11,21 +11,21 @@ import {
   refused,
   unreachablePeer,
   wrongUsage,
-} from '../failure.ts';
-import { isSearch, logQuery, momentOf } from '../logs/asked-logs.ts';
-import { followAsked } from '../logs/follow-asked.ts';
+} from '../shell/failure.ts';
+import { isSearch, logQuery, momentOf } from '../logs/requested-logs.ts';
+import { followAsked } from '../logs/follow-logs.ts';
 import { searchLogs } from '../logs/log-search.ts';
 import type { LogQuery } from '../logs/log-search.ts';
 import { printedLine } from '../logs/printed-line.ts';
 import type { LineForm } from '../logs/printed-line.ts';
 import { isTerminal, shownStream } from '../logs/shown-text.ts';
-import { findPods } from '../pod-choice.ts';
-import type { Resources } from '../resources.ts';
-import { pathOf } from '../resources.ts';
-import type { Session } from '../session.ts';
-import type { ApiObject } from '../watch.ts';
-import { withQuery } from '../watch.ts';
-import { parseSeconds } from '../durations.ts';
+import { findPods } from '../objects/pod-choice.ts';
+import type { Resources } from '../client/resources.ts';
+import { pathOf } from '../client/resources.ts';
+import type { Session } from '../client/session.ts';
+import type { ApiObject } from '../client/watch.ts';
+import { withQuery } from '../client/watch.ts';
+import { parseSeconds } from '../shell/durations.ts';
 
 function sinceSeconds({ args }: Invocation): number | undefined {
   const since = args.text('since');

@@ -1,7 +1,7 @@
 // `skein network` and `skein network set`: show the ranges and other settings of the cluster's networks, and change them.
 
-import type { Command } from '../command.ts';
-import { wrongUsage } from '../failure.ts';
+import type { Command } from '../shell/command.ts';
+import { wrongUsage } from '../shell/failure.ts';
 import { formatValue, outputFormat } from '../output/object-output.ts';
 import { formatTable } from '../output/table.ts';
 

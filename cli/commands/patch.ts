@@ -2,15 +2,15 @@
 
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import type { Command, Invocation } from '../command.ts';
-import { eachOf, namespaceFlag } from '../command.ts';
-import { deedFlags, deedsOf } from '../deeds.ts';
-import { refused, wrongUsage } from '../failure.ts';
-import { askedByName, objectsOf } from '../objects-asked.ts';
-import { pathOf } from '../resources.ts';
-import { structureOf } from '../structure-text.ts';
-import type { ApiObject } from '../watch.ts';
-import { withQuery } from '../watch.ts';
+import type { Command, Invocation } from '../shell/command.ts';
+import { eachOf, namespaceFlag } from '../shell/command.ts';
+import { deedFlags, deedsOf } from '../objects/write-options.ts';
+import { refused, wrongUsage } from '../shell/failure.ts';
+import { askedByName, objectsOf } from '../objects/object-selection.ts';
+import { pathOf } from '../client/resources.ts';
+import { structureOf } from '../shell/structure-text.ts';
+import type { ApiObject } from '../client/watch.ts';
+import { withQuery } from '../client/watch.ts';
 import { fileFlags } from './apply.ts';
 
 const NAME = 'patch';

@@ -1,8 +1,8 @@
 // `skein peers remove`: ends another peer's membership in the cluster, whether it is running or not.
 
-import type { Client } from '../client.ts';
-import type { Command } from '../command.ts';
-import { EXIT, wrongUsage } from '../failure.ts';
+import type { Client } from '../client/client.ts';
+import type { Command } from '../shell/command.ts';
+import { EXIT, wrongUsage } from '../shell/failure.ts';
 import { PEERS_PATH } from './peers.ts';
 
 /** Empty also if this user may not list volumes, or the removed peer was the one that is asked: `skein doctor` tells. */

@@ -1,12 +1,12 @@
 // `skein peers`: lists the peers, as the one that is asked sees them.
 
-import type { Command } from '../command.ts';
-import { EXIT, wrongUsage } from '../failure.ts';
+import type { Command } from '../shell/command.ts';
+import { EXIT, wrongUsage } from '../shell/failure.ts';
 import { formatObjects, outputFormat } from '../output/object-output.ts';
 import { cellText, formatTable } from '../output/table.ts';
-import type { Resource } from '../resources.ts';
+import type { Resource } from '../client/resources.ts';
 import { ageText } from '../describe/outline.ts';
-import type { ApiObject } from '../watch.ts';
+import type { ApiObject } from '../client/watch.ts';
 
 /** An object of kind Peer in skein.dev/v1. */
 export interface PeerObject extends ApiObject {

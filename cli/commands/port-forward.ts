@@ -2,14 +2,14 @@
 
 import type { Server, Socket } from 'node:net';
 import { createServer } from 'node:net';
-import type { Command, Invocation } from '../command.ts';
-import { namespaceFlag } from '../command.ts';
-import { refused, wrongUsage } from '../failure.ts';
-import { findPods } from '../pod-choice.ts';
-import { joinPort } from '../port-socket.ts';
-import { pathOf } from '../resources.ts';
-import type { ApiObject } from '../watch.ts';
-import { withQuery } from '../watch.ts';
+import type { Command, Invocation } from '../shell/command.ts';
+import { namespaceFlag } from '../shell/command.ts';
+import { refused, wrongUsage } from '../shell/failure.ts';
+import { findPods } from '../objects/pod-choice.ts';
+import { joinPort } from '../streams/port-socket.ts';
+import { pathOf } from '../client/resources.ts';
+import type { ApiObject } from '../client/watch.ts';
+import { withQuery } from '../client/watch.ts';
 
 const NAME = 'port-forward';
 const LARGEST_PORT = 65_535;

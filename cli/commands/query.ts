@@ -1,12 +1,12 @@
 // `skein query`: asks all peers about their metrics, in PromQL.
 
 import { json } from 'node:stream/consumers';
-import type { Command, Invocation } from '../command.ts';
-import { parseSeconds } from '../durations.ts';
-import { refused, wrongUsage } from '../failure.ts';
+import type { Command, Invocation } from '../shell/command.ts';
+import { parseSeconds } from '../shell/durations.ts';
+import { refused, wrongUsage } from '../shell/failure.ts';
 import { seriesRows, type FoundSeries, type Span } from '../metrics/found-series.ts';
 import { formatTable } from '../output/table.ts';
-import { withQuery } from '../watch.ts';
+import { withQuery } from '../client/watch.ts';
 
 const NAME = 'query';
 const API = '/prometheus/api/v1';

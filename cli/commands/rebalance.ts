@@ -1,8 +1,8 @@
 // `skein rebalance`: has pods moved to better nodes, slowly, and says which would move and why.
 
-import type { Command } from '../command.ts';
-import { agoText } from '../durations.ts';
-import { wrongUsage } from '../failure.ts';
+import type { Command } from '../shell/command.ts';
+import { agoText } from '../shell/durations.ts';
+import { wrongUsage } from '../shell/failure.ts';
 import { formatValue, outputFormat } from '../output/object-output.ts';
 import { formatTable } from '../output/table.ts';
 

@@ -4,8 +4,8 @@
 //                  --yes, or a person says so--> the log is a new replica's, alone in a new epoch --> `skein up`
 
 import { createInterface } from 'node:readline/promises';
-import type { Command, Invocation } from '../command.ts';
-import { EXIT, refused, wrongUsage } from '../failure.ts';
+import type { Command, Invocation } from '../shell/command.ts';
+import { EXIT, refused, wrongUsage } from '../shell/failure.ts';
 import { dataDirectory, dataFlag, recoverStopped, surveyStopped } from '../recover/stopped-peer.ts';
 import { surveyText } from '../recover/survey-text.ts';
 

@@ -1,7 +1,7 @@
 // `skein rejoin`: makes a stopped peer drop its log, even a damaged one, and join its zone again as a new replica.
 
-import type { Command } from '../command.ts';
-import { wrongUsage } from '../failure.ts';
+import type { Command } from '../shell/command.ts';
+import { wrongUsage } from '../shell/failure.ts';
 import { dataDirectory, dataFlag, rejoinStopped } from '../recover/stopped-peer.ts';
 
 export const rejoinCommand: Command = {

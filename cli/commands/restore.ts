@@ -1,17 +1,24 @@
 // `skein restore`: brings back what somebody deleted, from a backup, in a cluster that goes on.
 
 import { resolve } from 'node:path';
-import type { Client } from '../client.ts';
-import type { Command, Invocation } from '../command.ts';
-import { namespaceFlag } from '../command.ts';
-import { asFailure, CommandFailure, EXIT, isNotFound, refused, wrongUsage } from '../failure.ts';
-import { neededPassphrase, passphraseFlag } from '../passphrase.ts';
-import type { Resource, Resources } from '../resources.ts';
-import { fullName, pathOf, targetsOf } from '../resources.ts';
-import { fileOf, fillClaim, hasData } from '../volumes/claim-data.ts';
-import { podsWith } from '../volumes/claim-holder.ts';
-import { fillPendingClaims } from '../volumes/pending-claims.ts';
-import type { ApiObject } from '../watch.ts';
+import type { Client } from '../client/client.ts';
+import type { Command, Invocation } from '../shell/command.ts';
+import { namespaceFlag } from '../shell/command.ts';
+import {
+  asFailure,
+  CommandFailure,
+  EXIT,
+  isNotFound,
+  refused,
+  wrongUsage,
+} from '../shell/failure.ts';
+import { neededPassphrase, passphraseFlag } from '../backup/passphrase.ts';
+import type { Resource, Resources } from '../client/resources.ts';
+import { fullName, pathOf, targetsOf } from '../client/resources.ts';
+import { fileOf, fillClaim, hasData } from '../storage/claim-data.ts';
+import { podsWith } from '../storage/claim-holder.ts';
+import { fillPendingClaims } from '../storage/pending-claims.ts';
+import type { ApiObject } from '../client/watch.ts';
 
 const LEFT = 'is there, and is left as it is';
 const RESTORED = 'restored';

@@ -1,19 +1,19 @@
 // `skein rollout`: shows the progress of a workload's change, and undoes it.
 
-import type { Client } from '../client.ts';
-import type { Command, Invocation } from '../command.ts';
-import { namespaceFlag } from '../command.ts';
-import { EXIT, refused, wrongUsage } from '../failure.ts';
+import type { Client } from '../client/client.ts';
+import type { Command, Invocation } from '../shell/command.ts';
+import { namespaceFlag } from '../shell/command.ts';
+import { EXIT, refused, wrongUsage } from '../shell/failure.ts';
 import { formatTable } from '../output/table.ts';
-import type { Resource, Resources } from '../resources.ts';
-import { fullName, pathOf, targetsOf } from '../resources.ts';
-import { revisionsOf } from '../rollout/kept-revisions.ts';
+import type { Resource, Resources } from '../client/resources.ts';
+import { fullName, pathOf, targetsOf } from '../client/resources.ts';
+import { revisionsOf } from '../rollout/revision-history.ts';
 import { presentRevision } from '../rollout/revision.ts';
 import { ROLLED_KINDS, rolloutProgress } from '../rollout/rollout-progress.ts';
 import type { RolledKind } from '../rollout/rollout-progress.ts';
-import type { ApiObject } from '../watch.ts';
-import { waitUntil } from '../watch.ts';
-import { parseSeconds } from '../durations.ts';
+import type { ApiObject } from '../client/watch.ts';
+import { waitUntil } from '../client/watch.ts';
+import { parseSeconds } from '../shell/durations.ts';
 
 const DEFAULT_WAIT_SECONDS = 600;
 

@@ -1,8 +1,8 @@
 // `skein run NAME --image IMAGE`: creates a pod from a few flags. With -i, it also attaches to the pod's process.
 
-import { attachPod } from '../attachment.ts';
-import type { Command, Invocation } from '../command.ts';
-import { namespaceFlag } from '../command.ts';
+import { attachPod } from '../streams/attachment.ts';
+import type { Command, Invocation } from '../shell/command.ts';
+import { namespaceFlag } from '../shell/command.ts';
 import {
   givenFields,
   makeBuilt,
@@ -13,14 +13,14 @@ import {
   portOf,
 } from '../create/maker.ts';
 import type { Fields } from '../create/maker.ts';
-import { deedFlags, deedsOf } from '../deeds.ts';
-import { parseSeconds } from '../durations.ts';
-import { EXIT, wrongUsage } from '../failure.ts';
-import { mergePatched } from '../merge-patch.ts';
-import { pathOf } from '../resources.ts';
-import { structureOf } from '../structure-text.ts';
-import type { ApiObject } from '../watch.ts';
-import type { Arguments } from '../flags.ts';
+import { deedFlags, deedsOf } from '../objects/write-options.ts';
+import { parseSeconds } from '../shell/durations.ts';
+import { EXIT, wrongUsage } from '../shell/failure.ts';
+import { mergePatched } from '../objects/merge-patch.ts';
+import { pathOf } from '../client/resources.ts';
+import { structureOf } from '../shell/structure-text.ts';
+import type { ApiObject } from '../client/watch.ts';
+import type { Arguments } from '../shell/flags.ts';
 
 const NAME = 'run';
 const RESTARTS = ['Always', 'OnFailure', 'Never'];

@@ -1,10 +1,10 @@
 // `skein scale KIND/NAME --replicas N`: sets the number of replicas.
 
-import type { Command } from '../command.ts';
-import { namespaceFlag } from '../command.ts';
-import { refused, wrongUsage } from '../failure.ts';
-import { fullName, pathOf, targetsOf } from '../resources.ts';
-import type { ApiObject } from '../watch.ts';
+import type { Command } from '../shell/command.ts';
+import { namespaceFlag } from '../shell/command.ts';
+import { refused, wrongUsage } from '../shell/failure.ts';
+import { fullName, pathOf, targetsOf } from '../client/resources.ts';
+import type { ApiObject } from '../client/watch.ts';
 
 const REPLICAS_LIMIT = 2 ** 31 - 1;
 

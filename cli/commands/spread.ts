@@ -1,9 +1,9 @@
 // `skein spread`: has a namespace in several zones, and says what holds now.
 
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Client } from '../client.ts';
-import type { Command } from '../command.ts';
-import { EXIT, isNotFound, refused, wrongUsage } from '../failure.ts';
+import type { Client } from '../client/client.ts';
+import type { Command } from '../shell/command.ts';
+import { EXIT, isNotFound, refused, wrongUsage } from '../shell/failure.ts';
 import type { ZoneObject } from './zones.ts';
 
 const NAME = 'spread';

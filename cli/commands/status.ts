@@ -1,7 +1,7 @@
 // `skein status`: the state of the peer that is asked, and where it serves Services.
 
-import type { Command } from '../command.ts';
-import { EXIT, wrongUsage } from '../failure.ts';
+import type { Command } from '../shell/command.ts';
+import { EXIT, wrongUsage } from '../shell/failure.ts';
 import { formatValue, outputFormat } from '../output/object-output.ts';
 import { formatTable } from '../output/table.ts';
 

@@ -1,9 +1,9 @@
 // `skein token create`: makes a token for a machine to join, or for a program to use the API.
 
-import type { Command } from '../command.ts';
-import type { Arguments } from '../flags.ts';
-import { parseSeconds } from '../durations.ts';
-import { refused, wrongUsage } from '../failure.ts';
+import type { Command } from '../shell/command.ts';
+import type { Arguments } from '../shell/flags.ts';
+import { parseSeconds } from '../shell/durations.ts';
+import { refused, wrongUsage } from '../shell/failure.ts';
 
 interface NewToken {
   readonly status?: { readonly token?: string; readonly expiresAt?: string };

@@ -1,11 +1,11 @@
 // `skein token list`, `skein token revoke`: lists and revokes join tokens. Their secrets cannot be shown again.
 
-import type { Command } from '../command.ts';
-import { EXIT, wrongUsage } from '../failure.ts';
+import type { Command } from '../shell/command.ts';
+import { EXIT, wrongUsage } from '../shell/failure.ts';
 import { formatObjects, outputFormat } from '../output/object-output.ts';
 import { cellText, formatTable } from '../output/table.ts';
-import type { Resource } from '../resources.ts';
-import type { ApiObject } from '../watch.ts';
+import type { Resource } from '../client/resources.ts';
+import type { ApiObject } from '../client/watch.ts';
 
 /** An object of kind JoinToken in skein.dev/v1. */
 interface TokenObject extends ApiObject {

@@ -1,13 +1,13 @@
 // `skein top`: shows the current CPU and memory use of nodes and pods.
 
-import type { Command, Invocation } from '../command.ts';
-import { namespaceFlag, selectorFlag } from '../command.ts';
-import { wrongUsage } from '../failure.ts';
+import type { Command, Invocation } from '../shell/command.ts';
+import { namespaceFlag, selectorFlag } from '../shell/command.ts';
+import { wrongUsage } from '../shell/failure.ts';
 import { amountOf } from '../output/amounts.ts';
 import { formatTable } from '../output/table.ts';
-import { pathOf } from '../resources.ts';
-import type { ApiList, ApiObject } from '../watch.ts';
-import { withQuery } from '../watch.ts';
+import { pathOf } from '../client/resources.ts';
+import type { ApiList, ApiObject } from '../client/watch.ts';
+import { withQuery } from '../client/watch.ts';
 
 const NAME = 'top';
 const METRICS = '/apis/metrics.k8s.io/v1beta1';

@@ -1,9 +1,9 @@
 // `skein uninstall`: removes the service, and with --purge everything else that Skein has put on this machine.
 
-import { parseArguments } from '../arguments.ts';
-import type { Command } from '../command.ts';
-import { refused, wrongUsage } from '../failure.ts';
-import { defaultDataDirectory } from '../kubeconfig.ts';
+import { parseArguments } from '../shell/arguments.ts';
+import type { Command } from '../shell/command.ts';
+import { refused, wrongUsage } from '../shell/failure.ts';
+import { defaultDataDirectory } from '../kubeconfig/kubeconfig.ts';
 import { assertServices, readUnit, removeUnit, UNIT } from '../service/systemd.ts';
 import { unitFlags } from '../service/unit.ts';
 import { installCommand } from './install.ts';

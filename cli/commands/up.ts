@@ -9,12 +9,12 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { HostedPeer, HostOptions } from '../../actors/index.ts';
 import { createStreamLogger, createSystemClock, SkeinError } from '../../runtime/index.ts';
 import type { LogLevel } from '../../runtime/index.ts';
-import type { Command, Invocation } from '../command.ts';
-import type { FlagDefinitions } from '../flags.ts';
-import { asFailure, EXIT, refused, wrongUsage } from '../failure.ts';
-import { hostFlags, hostOptions } from '../host-flags.ts';
-import { hostPeer, isMembershipOver, outliveStrayErrors } from '../peer-host.ts';
-import { restoreFlags, withRestoration } from '../restore-choice.ts';
+import type { Command, Invocation } from '../shell/command.ts';
+import type { FlagDefinitions } from '../shell/flags.ts';
+import { asFailure, EXIT, refused, wrongUsage } from '../shell/failure.ts';
+import { hostFlags, hostOptions } from '../host/host-flags.ts';
+import { hostPeer, isMembershipOver, outliveStrayErrors } from '../host/peer-host.ts';
+import { restoreFlags, withRestoration } from '../backup/restore-choice.ts';
 import { MEMBERSHIP_OVER_EXIT, SERVICE_VARIABLE } from '../service/unit.ts';
 
 /** If a peer is stopped before it is ready, it has this long to finish its start and stop cleanly. */

@@ -1,7 +1,7 @@
 // `skein upgrade`: how far the upgrade of the cluster is, and what to do next. `skein upgrade finish`: raises its level.
 
-import type { Command } from '../command.ts';
-import { EXIT, wrongUsage } from '../failure.ts';
+import type { Command } from '../shell/command.ts';
+import { EXIT, wrongUsage } from '../shell/failure.ts';
 import { formatValue, outputFormat } from '../output/object-output.ts';
 import { cellText, formatTable } from '../output/table.ts';
 

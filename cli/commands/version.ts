@@ -1,6 +1,6 @@
 // `skein version`: the version of this program, and of the peer that is asked.
 
-import type { Command } from '../command.ts';
+import type { Command } from '../shell/command.ts';
 import { VERSION } from '../version.ts';
 import type { PeerStatus } from './status.ts';
 import { STATUS_PATH } from './status.ts';

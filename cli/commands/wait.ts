@@ -1,18 +1,18 @@
 // `skein wait KIND/NAME --for …`: waits until objects reach a state.
 
-import type { Command, Invocation } from '../command.ts';
-import { eachOf, namespaceFlag, selectorFlag } from '../command.ts';
-import { parseWaitMs } from '../durations.ts';
-import { isNotFound, refused, wrongUsage } from '../failure.ts';
+import type { Command, Invocation } from '../shell/command.ts';
+import { eachOf, namespaceFlag, selectorFlag } from '../shell/command.ts';
+import { parseWaitMs } from '../shell/durations.ts';
+import { isNotFound, refused, wrongUsage } from '../shell/failure.ts';
 import { evaluatePath, valueText } from '../json-path/evaluation.ts';
 import { parseLoosePath } from '../json-path/template.ts';
-import type { Asked } from '../objects-asked.ts';
-import { askedObjects, objectsOf } from '../objects-asked.ts';
+import type { Asked } from '../objects/object-selection.ts';
+import { askedObjects, objectsOf } from '../objects/object-selection.ts';
 import type { Found } from '../output/object-output.ts';
 import { OUTPUT_HELP, objectPrinter, readingPath } from '../output/object-printer.ts';
-import { fullName } from '../resources.ts';
-import type { ApiObject } from '../watch.ts';
-import { waitUntil } from '../watch.ts';
+import { fullName } from '../client/resources.ts';
+import type { ApiObject } from '../client/watch.ts';
+import { waitUntil } from '../client/watch.ts';
 import { fileFlags } from './apply.ts';
 
 const NAME = 'wait';

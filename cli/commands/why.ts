@@ -1,13 +1,13 @@
 // `skein why`: says why something waits, for each node what would help, what has happened to it, and of a Deployment that
 // zones share where its copies run; and whether network policies let one pod connect to another.
 
-import type { Command } from '../command.ts';
-import { namespaceFlag } from '../command.ts';
-import { agoText } from '../durations.ts';
-import { wrongUsage } from '../failure.ts';
+import type { Command } from '../shell/command.ts';
+import { namespaceFlag } from '../shell/command.ts';
+import { agoText } from '../shell/durations.ts';
+import { wrongUsage } from '../shell/failure.ts';
 import { formatValue, outputFormat } from '../output/object-output.ts';
 import { formatTable } from '../output/table.ts';
-import { targetsOf } from '../resources.ts';
+import { targetsOf } from '../client/resources.ts';
 import { copiesText, priceText } from './evacuate.ts';
 
 const NAME = 'why';

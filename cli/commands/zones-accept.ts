@@ -1,7 +1,7 @@
 // `skein zones accept`: lets the copies go that the home of a namespace does not have any more.
 
-import type { Command } from '../command.ts';
-import { EXIT, wrongUsage } from '../failure.ts';
+import type { Command } from '../shell/command.ts';
+import { EXIT, wrongUsage } from '../shell/failure.ts';
 
 export const zonesAcceptCommand: Command = {
   name: 'zones accept',

@@ -1,7 +1,7 @@
 // `skein zones remove` takes a lost zone out; `skein zones recover` goes on without the votes of lost ones.
 
-import type { Command, Invocation } from '../command.ts';
-import { EXIT, wrongUsage } from '../failure.ts';
+import type { Command, Invocation } from '../shell/command.ts';
+import { EXIT, wrongUsage } from '../shell/failure.ts';
 
 /** An object of kind ZoneChange in skein.dev/v1. */
 interface ZoneChange {

@@ -1,8 +1,8 @@
 // `skein zones join`: ties a cluster that runs already to the zone of another peer.
 
-import type { Command } from '../command.ts';
-import { EXIT, refused, wrongUsage } from '../failure.ts';
-import { readToken } from '../host-flags.ts';
+import type { Command } from '../shell/command.ts';
+import { EXIT, refused, wrongUsage } from '../shell/failure.ts';
+import { readToken } from '../host/host-flags.ts';
 
 export const zonesJoinCommand: Command = {
   name: 'zones join',

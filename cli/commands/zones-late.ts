@@ -1,9 +1,9 @@
 // `skein zones late`: shows what this zone wrote as a home before it was lost, and its successor never saw.
 
 import { writeYaml } from '../../runtime/index.ts';
-import type { Command } from '../command.ts';
+import type { Command } from '../shell/command.ts';
 import { ageText } from '../describe/outline.ts';
-import { EXIT, wrongUsage } from '../failure.ts';
+import { EXIT, wrongUsage } from '../shell/failure.ts';
 import { formatTable } from '../output/table.ts';
 
 interface Written {

@@ -1,7 +1,7 @@
 // `skein zones open ZONE`: lets copies return to a zone that was emptied.
 
-import type { Command } from '../command.ts';
-import { EXIT, wrongUsage } from '../failure.ts';
+import type { Command } from '../shell/command.ts';
+import { EXIT, wrongUsage } from '../shell/failure.ts';
 import { EVACUATIONS } from './evacuate.ts';
 
 export const zonesOpenCommand: Command = {

@@ -1,12 +1,12 @@
 // `skein zones`: lists the zones as the asked peer sees them, and says what would make them safer.
 
-import type { Command } from '../command.ts';
+import type { Command } from '../shell/command.ts';
 import { ageText } from '../describe/outline.ts';
-import { EXIT, wrongUsage } from '../failure.ts';
+import { EXIT, wrongUsage } from '../shell/failure.ts';
 import { formatObjects, outputFormat } from '../output/object-output.ts';
 import { cellText, formatTable } from '../output/table.ts';
-import type { Resource } from '../resources.ts';
-import type { ApiObject } from '../watch.ts';
+import type { Resource } from '../client/resources.ts';
+import type { ApiObject } from '../client/watch.ts';
 
 export interface ZoneObject extends ApiObject {
   readonly status?: {

@@ -1,17 +1,17 @@
 // Finds the candidates for completion at the cursor: commands, flags, and names from the cluster.
 
-import { flagsOf } from '../arguments.ts';
-import type { Command } from '../command.ts';
-import { peerFlags } from '../command.ts';
-import type { Client } from '../client.ts';
-import { chooseKubeconfig, readKubeconfig } from '../kubeconfig.ts';
-import type { Resource } from '../resources.ts';
-import { pathOf } from '../resources.ts';
-import type { Session } from '../session.ts';
-import { openSession } from '../session.ts';
-import type { Terminal } from '../terminal.ts';
-import type { ApiList } from '../watch.ts';
-import { withQuery } from '../watch.ts';
+import { flagsOf } from '../shell/arguments.ts';
+import type { Command } from '../shell/command.ts';
+import { peerFlags } from '../shell/command.ts';
+import type { Client } from '../client/client.ts';
+import { chooseKubeconfig, readKubeconfig } from '../kubeconfig/kubeconfig.ts';
+import type { Resource } from '../client/resources.ts';
+import { pathOf } from '../client/resources.ts';
+import type { Session } from '../client/session.ts';
+import { openSession } from '../client/session.ts';
+import type { Terminal } from '../shell/terminal.ts';
+import type { ApiList } from '../client/watch.ts';
+import { withQuery } from '../client/watch.ts';
 import type { TypedLine } from './typed-line.ts';
 import { readTyped } from './typed-line.ts';
 

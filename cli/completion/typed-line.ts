@@ -1,10 +1,10 @@
 // Parses a command line that is still being typed, as far as possible.
 
-import { flagsOf } from '../arguments.ts';
-import type { Command } from '../command.ts';
-import { peerFlags } from '../command.ts';
-import { leadingLength } from '../leading-flags.ts';
-import type { FlagDefinition } from '../flags.ts';
+import { flagsOf } from '../shell/arguments.ts';
+import type { Command } from '../shell/command.ts';
+import { peerFlags } from '../shell/command.ts';
+import { leadingLength } from '../shell/leading-flags.ts';
+import type { FlagDefinition } from '../shell/flags.ts';
 
 export interface TypedLine {
   /** Undefined while the command's name is being typed. */

@@ -2,10 +2,10 @@
 
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
-import { refused, wrongUsage } from '../failure.ts';
+import { refused, wrongUsage } from '../shell/failure.ts';
 import type { Maker, Order } from './maker.ts';
 import { givenFields, neededText, pairOf } from './maker.ts';
-import type { FlagDefinitions } from '../flags.ts';
+import type { FlagDefinitions } from '../shell/flags.ts';
 
 const sourceFlags: FlagDefinitions = {
   'from-literal': { value: 'KEY=VALUE', repeatable: true, help: 'a value' },

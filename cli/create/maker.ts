@@ -1,14 +1,14 @@
 // `skein create KIND NAME`: creates an object from a few flags, the same one that kubectl would create.
 
-import type { Command, Invocation } from '../command.ts';
-import { namespaceFlag } from '../command.ts';
-import type { Deeds } from '../deeds.ts';
-import { deedFlags, deedsOf, makeObject } from '../deeds.ts';
-import { refused, wrongUsage } from '../failure.ts';
-import type { Resource } from '../resources.ts';
-import { fullName } from '../resources.ts';
-import type { ApiObject } from '../watch.ts';
-import type { Arguments, FlagDefinitions } from '../flags.ts';
+import type { Command, Invocation } from '../shell/command.ts';
+import { namespaceFlag } from '../shell/command.ts';
+import type { Deeds } from '../objects/write-options.ts';
+import { deedFlags, deedsOf, makeObject } from '../objects/write-options.ts';
+import { refused, wrongUsage } from '../shell/failure.ts';
+import type { Resource } from '../client/resources.ts';
+import { fullName } from '../client/resources.ts';
+import type { ApiObject } from '../client/watch.ts';
+import type { Arguments, FlagDefinitions } from '../shell/flags.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
 

@@ -1,6 +1,6 @@
 // `skein create` for Services and Ingresses.
 
-import { wrongUsage } from '../failure.ts';
+import { wrongUsage } from '../shell/failure.ts';
 import type { Fields, Maker, Order } from './maker.ts';
 import { givenFields, listed, neededText, numberOrText, pairsOf, portOf } from './maker.ts';
 

@@ -1,6 +1,6 @@
 // `skein create` for namespaces, ResourceQuotas, PodDisruptionBudgets and PriorityClasses.
 
-import { wrongUsage } from '../failure.ts';
+import { wrongUsage } from '../shell/failure.ts';
 import type { Maker } from './maker.ts';
 import { givenFields, listed, neededText, numberOrText, pairsOf } from './maker.ts';
 

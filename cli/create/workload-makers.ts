@@ -1,8 +1,8 @@
 // `skein create` for Deployments, Jobs and CronJobs.
 
-import { refused, wrongUsage } from '../failure.ts';
-import { pathOf } from '../resources.ts';
-import type { ApiObject } from '../watch.ts';
+import { refused, wrongUsage } from '../shell/failure.ts';
+import { pathOf } from '../client/resources.ts';
+import type { ApiObject } from '../client/watch.ts';
 import type { Fields, Maker, Order } from './maker.ts';
 import { givenFields, neededText, portOf } from './maker.ts';
 

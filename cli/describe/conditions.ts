@@ -1,6 +1,6 @@
 // Describes an object's conditions.
 
-import type { ApiObject } from '../watch.ts';
+import type { ApiObject } from '../client/watch.ts';
 import { formatSection, orNone } from './outline.ts';
 
 interface Condition {

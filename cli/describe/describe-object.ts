@@ -1,11 +1,11 @@
 // Describes an object of any kind: its metadata, the details of its kind, and its events.
 
-import type { Client } from '../client.ts';
+import type { Client } from '../client/client.ts';
 import { formatValue } from '../output/object-output.ts';
-import type { Resource, Resources } from '../resources.ts';
-import { pathOf } from '../resources.ts';
-import type { ApiList, ApiObject } from '../watch.ts';
-import { withQuery } from '../watch.ts';
+import type { Resource, Resources } from '../client/resources.ts';
+import { pathOf } from '../client/resources.ts';
+import type { ApiList, ApiObject } from '../client/watch.ts';
+import { withQuery } from '../client/watch.ts';
 import { nodeDescription } from './node-description.ts';
 import type { Description, Line } from './outline.ts';
 import { ageText, formatOutline, formatSection, mapText, orNone } from './outline.ts';

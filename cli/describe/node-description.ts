@@ -1,10 +1,10 @@
 // Describes a node: its capacity, what is allocated, and to which pods.
 
-import type { Client } from '../client.ts';
-import type { Resources } from '../resources.ts';
-import { pathOf } from '../resources.ts';
-import type { ApiList, ApiObject } from '../watch.ts';
-import { withQuery } from '../watch.ts';
+import type { Client } from '../client/client.ts';
+import type { Resources } from '../client/resources.ts';
+import { pathOf } from '../client/resources.ts';
+import type { ApiList, ApiObject } from '../client/watch.ts';
+import { withQuery } from '../client/watch.ts';
 import { conditionsText } from './conditions.ts';
 import type { Description, Line } from './outline.ts';
 import { formatSection, mapText, orNone } from './outline.ts';

@@ -1,6 +1,6 @@
 // Describes a pod: its node, the state of its containers, and why it does not run.
 
-import type { ApiObject } from '../watch.ts';
+import type { ApiObject } from '../client/watch.ts';
 import { conditionsText } from './conditions.ts';
 import type { Description, Line } from './outline.ts';
 import { mapText, orNone } from './outline.ts';

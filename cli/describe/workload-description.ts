@@ -1,7 +1,7 @@
 // Describes a Deployment or ReplicaSet: wanted and actual pods.
 
-import { selectorText } from '../pod-choice.ts';
-import type { ApiObject } from '../watch.ts';
+import { selectorText } from '../objects/pod-choice.ts';
+import type { ApiObject } from '../client/watch.ts';
 import { conditionsText } from './conditions.ts';
 import type { Description, Line } from './outline.ts';
 import { mapText, orNone } from './outline.ts';

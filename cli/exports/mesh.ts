@@ -39,5 +39,5 @@ export {
   writePrivateFile,
 } from '../../mesh/index.ts';
 
-/** What a peer of this release tells of itself in the fact `protocol`; see actors/peer/spoken-level.ts. */
+/** What a peer of this release tells of itself in the fact `protocol`; see actors/peer/upgrade/supported-level.ts. */
 export const MESH_PROTOCOL = NEWEST_LEVEL + 1;

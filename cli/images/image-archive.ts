@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto';
 import { createReadStream, existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { basename, join, sep } from 'node:path';
-import { refused } from '../failure.ts';
+import { refused } from '../shell/failure.ts';
 
 export interface ArchivedBlob {
   readonly digest: string;

@@ -2,12 +2,12 @@
 //
 //   pods, watched --a container has started--> its log, line by line, until the container ends
 
-import type { Client } from '../client.ts';
-import { asFailure, refused } from '../failure.ts';
-import type { Resource } from '../resources.ts';
-import { pathOf } from '../resources.ts';
-import type { ApiList, ApiObject } from '../watch.ts';
-import { watchFrom, withQuery } from '../watch.ts';
+import type { Client } from '../client/client.ts';
+import { asFailure, refused } from '../shell/failure.ts';
+import type { Resource } from '../client/resources.ts';
+import { pathOf } from '../client/resources.ts';
+import type { ApiList, ApiObject } from '../client/watch.ts';
+import { watchFrom, withQuery } from '../client/watch.ts';
 
 /** Each log is a request of its own. */
 const LOGS_LIMIT = 100;

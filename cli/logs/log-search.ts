@@ -1,8 +1,8 @@
 // Asks a peer to search the logs of all, page by page until there are enough lines.
 
-import type { Client } from '../client.ts';
-import { unreachablePeer } from '../failure.ts';
-import { linesOf } from '../watch.ts';
+import type { Client } from '../client/client.ts';
+import { unreachablePeer } from '../shell/failure.ts';
+import { linesOf } from '../client/watch.ts';
 
 const PATH = '/apis/skein.dev/v1/logs';
 /** The most lines that a peer gives at once, without and with lines around them. */

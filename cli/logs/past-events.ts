@@ -1,7 +1,7 @@
 // Events that the cluster has let go and peers have kept.
 
-import type { Client } from '../client.ts';
-import type { ApiObject } from '../watch.ts';
+import type { Client } from '../client/client.ts';
+import type { ApiObject } from '../client/watch.ts';
 import { searchLogs } from './log-search.ts';
 import type { LogQuery } from './log-search.ts';
 

@@ -1,7 +1,7 @@
 // Escapes control characters in all text that a command prints, because much of it comes from objects that others wrote.
 
 import { isTerminal } from '../logs/shown-text.ts';
-import type { Terminal } from '../terminal.ts';
+import type { Terminal } from '../shell/terminal.ts';
 import { visible } from './table.ts';
 
 const escaped = (text: string): string => text.replace(/[^\n\t]+/g, visible);

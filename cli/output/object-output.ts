@@ -1,10 +1,10 @@
 // Prints objects as YAML, JSON or names.
 
 import { writeYaml } from '../../runtime/index.ts';
-import { wrongUsage } from '../failure.ts';
-import { fullName } from '../resources.ts';
-import type { Resource } from '../resources.ts';
-import type { ApiObject } from '../watch.ts';
+import { wrongUsage } from '../shell/failure.ts';
+import { fullName } from '../client/resources.ts';
+import type { Resource } from '../client/resources.ts';
+import type { ApiObject } from '../client/watch.ts';
 
 export type OutputFormat = 'table' | 'wide' | 'json' | 'yaml' | 'name';
 

@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { refused, wrongUsage } from '../failure.ts';
+import { refused, wrongUsage } from '../shell/failure.ts';
 import { evaluatePath, fillTemplate, valueText } from '../json-path/evaluation.ts';
 import type { Path } from '../json-path/template.ts';
 import { parseLoosePath, parseTemplate, TemplateError } from '../json-path/template.ts';

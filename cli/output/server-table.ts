@@ -1,6 +1,6 @@
 // Prints the tables that the server formats, with or without namespace and labels.
 
-import type { ApiObject } from '../watch.ts';
+import type { ApiObject } from '../client/watch.ts';
 import { cellText, createRowPrinter } from './table.ts';
 
 /** A Table of meta/v1. */

@@ -1,6 +1,6 @@
 // Sorts objects for --sort-by by a field's numbers, quantities or texts. Objects without the field come first.
 
-import { refused } from '../failure.ts';
+import { refused } from '../shell/failure.ts';
 import { evaluatePath } from '../json-path/evaluation.ts';
 import type { Path } from '../json-path/template.ts';
 import { parseLoosePath } from '../json-path/template.ts';

@@ -5,10 +5,10 @@ import { join, resolve } from 'node:path';
 import type { StateSummary } from '../../actors/index.ts';
 import type { Survey } from '../../consensus/index.ts';
 import { createSystemRandom } from '../../runtime/index.ts';
-import type { FlagDefinitions, Arguments } from '../flags.ts';
-import { refused } from '../failure.ts';
-import { defaultDataDirectory } from '../kubeconfig.ts';
-import type { Terminal } from '../terminal.ts';
+import type { FlagDefinitions, Arguments } from '../shell/flags.ts';
+import { refused } from '../shell/failure.ts';
+import { defaultDataDirectory } from '../kubeconfig/kubeconfig.ts';
+import type { Terminal } from '../shell/terminal.ts';
 
 export const dataFlag: FlagDefinitions = {
   data: { value: 'DIR', help: 'where the peer keeps its data, as given to `skein up`' },

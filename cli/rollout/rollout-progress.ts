@@ -1,7 +1,7 @@
 // Tells how far a rollout is, from the workload's own numbers. Pure.
 
-import { refused } from '../failure.ts';
-import type { ApiObject } from '../watch.ts';
+import { refused } from '../shell/failure.ts';
+import type { ApiObject } from '../client/watch.ts';
 
 /** The kinds that replace their pods when their template changes. */
 export const ROLLED_KINDS = ['Deployment', 'DaemonSet', 'StatefulSet'] as const;

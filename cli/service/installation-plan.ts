@@ -1,9 +1,9 @@
 // Decides whether `skein install` can do what it is asked with the data that the machine has. Pure.
 
 import type { HostOptions, StoredPeer } from '../../actors/index.ts';
-import { refused } from '../failure.ts';
-import type { Arguments } from '../flags.ts';
-import { rangeFlags } from '../range-flags.ts';
+import { refused } from '../shell/failure.ts';
+import type { Arguments } from '../shell/flags.ts';
+import { rangeFlags } from '../host/range-flags.ts';
 
 export const START_OVER = '`skein uninstall --purge` deletes its pods and data';
 

@@ -2,7 +2,7 @@
 
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { z } from 'zod';
-import { refused } from '../failure.ts';
+import { refused } from '../shell/failure.ts';
 
 export const CONFIGURATION_DIRECTORY = '/etc/skein';
 const RECORD = `${CONFIGURATION_DIRECTORY}/installation.json`;

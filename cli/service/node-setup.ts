@@ -3,8 +3,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { findEngine, PRIVATE_ENGINE_SOCKET } from '../../actors/index.ts';
 import type { HostOptions, StoredPeer } from '../../actors/index.ts';
-import { asFailure } from '../failure.ts';
-import type { Terminal } from '../terminal.ts';
+import { asFailure } from '../shell/failure.ts';
+import type { Terminal } from '../shell/terminal.ts';
 import { readRecord, updateRecord } from './installation-record.ts';
 import { findProgram } from './machine-programs.ts';
 import { CONTAINER_PACKAGES, ENGINE_PACKAGE, PROXY_PACKAGE } from './needed-packages.ts';

@@ -1,15 +1,15 @@
 // What `skein install` asks of the peer of this machine, whatever KUBECONFIG says.
 
 import { join } from 'node:path';
-import { parseArguments } from '../arguments.ts';
-import type { Invocation } from '../command.ts';
+import { parseArguments } from '../shell/arguments.ts';
+import type { Invocation } from '../shell/command.ts';
 import { doctorCommand } from '../commands/doctor.ts';
-import { asFailure, EXIT } from '../failure.ts';
-import { openSession } from '../session.ts';
-import type { Session } from '../session.ts';
-import type { Terminal } from '../terminal.ts';
-import { fillPendingClaims } from '../volumes/pending-claims.ts';
-import type { ApiList } from '../watch.ts';
+import { asFailure, EXIT } from '../shell/failure.ts';
+import { openSession } from '../client/session.ts';
+import type { Session } from '../client/session.ts';
+import type { Terminal } from '../shell/terminal.ts';
+import { fillPendingClaims } from '../storage/pending-claims.ts';
+import type { ApiList } from '../client/watch.ts';
 
 /** Short, because the token is printed unasked and may end up in a log. */
 const TOKEN_TTL_SECONDS = 3_600;

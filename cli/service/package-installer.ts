@@ -2,7 +2,7 @@
 
 import { spawn } from 'node:child_process';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Terminal } from '../terminal.ts';
+import type { Terminal } from '../shell/terminal.ts';
 import { findProgram } from './machine-programs.ts';
 
 export type PackageManagerName = 'apt-get' | 'dnf' | 'zypper';

@@ -1,6 +1,6 @@
 // Installs the missing packages of a node, and reports those that stay missing or are too old.
 
-import type { Terminal } from '../terminal.ts';
+import type { Terminal } from '../shell/terminal.ts';
 import { findProgram, versionOf } from './machine-programs.ts';
 import { nameFor, packageProblem } from './needed-packages.ts';
 import type { FoundPackage, NeededPackage } from './needed-packages.ts';

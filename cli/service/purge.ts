@@ -11,10 +11,10 @@ import {
   removeVolumes,
 } from '../../actors/index.ts';
 import { createStreamLogger, createSystemClock } from '../../runtime/index.ts';
-import type { Invocation } from '../command.ts';
-import { confirm } from '../confirmation.ts';
-import { refused, wrongUsage } from '../failure.ts';
-import { defaultDataDirectory } from '../kubeconfig.ts';
+import type { Invocation } from '../shell/command.ts';
+import { confirm } from '../shell/confirmation.ts';
+import { refused, wrongUsage } from '../shell/failure.ts';
+import { defaultDataDirectory } from '../kubeconfig/kubeconfig.ts';
 import { ownPaths } from './data-directory.ts';
 import { CONFIGURATION_DIRECTORY, readRecord } from './installation-record.ts';
 import { ENGINE_PACKAGE } from './needed-packages.ts';

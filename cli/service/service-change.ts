@@ -6,7 +6,7 @@
 import { writeFileSync } from 'node:fs';
 import type { HostOptions } from '../../actors/index.ts';
 import { packageText } from '../../runtime/index.ts';
-import { asFailure, refused } from '../failure.ts';
+import { asFailure, refused } from '../shell/failure.ts';
 import { firstStartFlags, forgetSecrets, putDataBack, setDataAside } from './data-directory.ts';
 import { placeProgram } from './service-program.ts';
 import {

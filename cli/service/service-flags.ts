@@ -1,10 +1,10 @@
 // The flags of the service: those that it has, changed by those given to `skein install`. Pure.
 
 import { resolve } from 'node:path';
-import { wrongUsage } from '../failure.ts';
-import type { Arguments, FlagDefinitions } from '../flags.ts';
-import { hostFlags } from '../host-flags.ts';
-import { restoreFlags } from '../restore-choice.ts';
+import { wrongUsage } from '../shell/failure.ts';
+import type { Arguments, FlagDefinitions } from '../shell/flags.ts';
+import { hostFlags } from '../host/host-flags.ts';
+import { restoreFlags } from '../backup/restore-choice.ts';
 
 export const STATIC_PODS = '/etc/skein/static-pods';
 /** Where drivers that were made for a kubelet put their sockets. */

@@ -4,8 +4,8 @@ import { execFile, spawn } from 'node:child_process';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
-import { refused } from '../failure.ts';
-import type { Terminal } from '../terminal.ts';
+import { refused } from '../shell/failure.ts';
+import type { Terminal } from '../shell/terminal.ts';
 
 export const unitFile = (unit: string): string => `/etc/systemd/system/${unit}`;
 export const UNIT = 'skein.service';

@@ -11,7 +11,7 @@ import { createSegmentedLog } from './segmented-log.ts';
 import { createSegment, openSegmentWriter } from './segment-writer.ts';
 import { openSnapshots } from './snapshots.ts';
 import type { SnapshotReader } from './snapshots.ts';
-import { finishSuccession } from './succession.ts';
+import { finishSuccession } from './log-replacement.ts';
 import { spareName } from './spare-segment.ts';
 
 /** The size of a segment file, unless the options say otherwise. */

@@ -11,7 +11,7 @@ import { assert } from '../../runtime/index.ts';
 import type { Random } from '../../runtime/index.ts';
 import type { Disk } from '../log/disk.ts';
 import { defaultSegmentBytes } from '../log/open-log.ts';
-import { succeedLog } from '../log/succession.ts';
+import { succeedLog } from '../log/log-replacement.ts';
 import { emptyConf } from '../raft/conf-change/changer.ts';
 import type { ReplicaId } from '../raft/types.ts';
 import { epochKey, epochOf, nextEpoch } from '../replica/epoch.ts';
@@ -19,8 +19,8 @@ import { onlyReplica, replicaRecord } from '../replica/replica-records.ts';
 import { REPLICA_ID_LIMIT } from '../replica/protocol.ts';
 import { encodeCommand } from '../store/command.ts';
 import type { Operation, StoreView } from '../store/store.ts';
-import { readZoneCopy, withLog } from './zone-copy.ts';
-import type { ZoneCopy } from './zone-copy.ts';
+import { readZoneCopy, withLog } from './stored-replica.ts';
+import type { ZoneCopy } from './stored-replica.ts';
 
 /**
  * The term grows by this much. No zone gets that far by elections, not even with one per second for ten days, so no

@@ -9,7 +9,7 @@ import type { Random } from '../../runtime/index.ts';
 import type { Disk } from '../log/disk.ts';
 import { defaultSegmentBytes, openLog, readLog, readNothing } from '../log/open-log.ts';
 import type { SnapshotChunks } from '../log/log-storage.ts';
-import { finishSuccession, succeedLog } from '../log/succession.ts';
+import { finishSuccession, succeedLog } from '../log/log-replacement.ts';
 import { emptyConf } from '../raft/conf-change/changer.ts';
 import { epochKey, epochOf, nextEpoch } from '../replica/epoch.ts';
 import { REPLICA_ID_LIMIT } from '../replica/protocol.ts';
@@ -20,7 +20,7 @@ import { createStateMachine } from '../store/state-machine.ts';
 import type { StateMachine } from '../store/state-machine.ts';
 import type { Operation, StoreView } from '../store/store.ts';
 import { TERM_STEP } from './recover-log.ts';
-import { withLog } from './zone-copy.ts';
+import { withLog } from './stored-replica.ts';
 
 export interface Refounding {
   readonly disk: Disk;

@@ -8,9 +8,9 @@ import { recordTypes } from '../log/record.ts';
 import { readNothing } from '../log/open-log.ts';
 import { markLog } from '../log/set-aside.ts';
 import { openSnapshots } from '../log/snapshots.ts';
-import { finishSuccession } from '../log/succession.ts';
+import { finishSuccession } from '../log/log-replacement.ts';
 import type { ConfState, ReplicaId } from '../raft/types.ts';
-import { confAfter, withLog } from './zone-copy.ts';
+import { confAfter, withLog } from './stored-replica.ts';
 
 export interface RejoinOptions {
   /** The user knows that other peers have the zone's data, although this log does not show it. */

@@ -5,7 +5,7 @@ import type { ReplicaId } from '../raft/types.ts';
 import { epochOf } from '../replica/epoch.ts';
 import { replicaRecord } from '../replica/replica-records.ts';
 import type { StoreView } from '../store/store.ts';
-import { readZoneCopy, withLog } from './zone-copy.ts';
+import { readZoneCopy, withLog } from './stored-replica.ts';
 
 /** A replica, with the peer it lives on if the log names it. */
 export interface Member {

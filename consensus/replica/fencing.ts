@@ -23,7 +23,7 @@
 // more about it than it does itself.
 
 import type { RaftStatus } from '../raft/status.ts';
-import { startsOf } from '../log/life-file.ts';
+import { startsOf } from '../log/incarnation-file.ts';
 import { BLANK_EPOCH } from './epoch.ts';
 import type { WireMessage } from './protocol.ts';
 

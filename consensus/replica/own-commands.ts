@@ -2,7 +2,7 @@
 
 import { encodeCommand } from '../store/command.ts';
 import type { Command } from '../store/command.ts';
-import { levelOf } from '../store/levels.ts';
+import { levelOf } from '../store/format-levels.ts';
 import type { Replica } from './replica.ts';
 
 /** Whether the commands became entries. If not, they are proposed again when they are due again. */

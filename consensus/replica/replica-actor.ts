@@ -29,7 +29,7 @@ import type {
   SelfMessage,
 } from './replica.ts';
 import { considerMemory, createHoldings, holdingTold } from './memory.ts';
-import { considerRoom, createRoom, roomTold } from './room.ts';
+import { considerRoom, createRoom, roomTold } from './disk-full.ts';
 import { considerDisk, considerLag, writeEnded } from './slowness.ts';
 import { createSnapshotReceiver } from './snapshot-receiver.ts';
 import { createSnapshotSender } from './snapshot-sender.ts';

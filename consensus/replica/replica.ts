@@ -1,6 +1,6 @@
 // The state of the replica actor.
 
-import type { RoomTable } from './room-table.ts';
+import type { RoomTable } from './disk-full-table.ts';
 import type { Transaction } from '../store/store.ts';
 import type { ActorRef, Context, Result, SkeinError } from '../../runtime/index.ts';
 import type { Raft } from '../raft/raft.ts';
@@ -26,7 +26,7 @@ import type { QuorumRounds } from './reads.ts';
 import type { LogWrites } from './log-writes.ts';
 import type { SnapshotReceiver } from './snapshot-receiver.ts';
 import type { SnapshotSender } from './snapshot-sender.ts';
-import type { StatusBoard } from './status-board.ts';
+import type { StatusBoard } from './status-cell.ts';
 import type { VoterWatch } from './voter-watch.ts';
 
 export interface HandOver {

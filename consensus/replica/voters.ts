@@ -124,7 +124,7 @@ export function votersChanged(replica: Replica): void {
 
 /** A witness, or a cordoned peer, leads only while no other can. True when it transfers its leadership. */
 function yieldLeadership(replica: Replica, ctx: ReplicaContext, status: RaftStatus): boolean {
-  // A full disk is handled in room.ts, where the leader first hears which other disks are full.
+  // A full disk is handled in disk-full.ts, where the leader first hears which other disks are full.
   if (replica.leaving !== undefined || replica.room.isShort) return false;
   const { machine, self, voterWatch, raft } = replica;
   const record = replicaRecord(machine.view, self.replica);

@@ -4,13 +4,13 @@ import type { ActorRef, Clock, Random, Result } from '../../runtime/index.ts';
 import { asSkeinError, assert, failed, ok, SkeinError } from '../../runtime/index.ts';
 import { encodeCommand } from '../store/command.ts';
 import type { Command } from '../store/command.ts';
-import { levelOf } from '../store/levels.ts';
+import { levelOf } from '../store/format-levels.ts';
 import type { RequestSession } from '../store/request-table.ts';
 import type { CommandAnswer, StateMachine } from '../store/state-machine.ts';
 import type { Lease, Store, TransactionResult } from '../store/store.ts';
 import type { Freshness } from './replica.ts';
 import type { LocalRequest } from './protocol.ts';
-import type { StatusBoard } from './status-board.ts';
+import type { StatusBoard } from './status-cell.ts';
 
 /** Shorter than five seconds, so that a caller who was promised an answer by then still receives it. */
 const WRITE_DEADLINE_MS = 3_500;

@@ -5,7 +5,7 @@ import { toUSVString } from 'node:util';
 import { Packr } from 'msgpackr';
 
 import { SkeinError, unreachable } from '../../runtime/index.ts';
-import { FIRST_LEVEL, NEWEST_LEVEL } from './levels.ts';
+import { FIRST_LEVEL, NEWEST_LEVEL } from './format-levels.ts';
 import { endOfKeys } from './store.ts';
 import type { Compare, Operation, Revision, Transaction } from './store.ts';
 import type { RequestId } from './request-table.ts';

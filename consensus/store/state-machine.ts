@@ -8,7 +8,7 @@ import type { Command } from './command.ts';
 import type { KeptHistory } from './compaction.ts';
 import { compactedError, createKeyspace, firstRevision } from './keyspace.ts';
 import type { Change, Keyspace } from './keyspace.ts';
-import { levelOf } from './levels.ts';
+import { levelOf } from './format-levels.ts';
 import { createLeaseTable, LEASES_LIMIT } from './lease-table.ts';
 import type { LeaseTable } from './lease-table.ts';
 import { maxStoreBytes } from './capacity.ts';

@@ -7,7 +7,7 @@ import { Packr } from 'msgpackr';
 import { assert, failed, ok, SkeinError } from '../../runtime/index.ts';
 import type { ErrorCode, Result } from '../../runtime/index.ts';
 import type { KeyspaceImage } from './keyspace.ts';
-import { NEWEST_LEVEL } from './levels.ts';
+import { NEWEST_LEVEL } from './format-levels.ts';
 import type { SessionRow } from './request-table.ts';
 import type { KeyValue, Lease, Revision } from './store.ts';
 

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import type { NodeFacts } from '../mesh.ts';
-import { toldTie } from '../ties/news-values.ts';
+import { toldTie } from '../federation/status-values.ts';
 
 /** The longest name, address or label value. */
 const TEXT_LIMIT = 512;

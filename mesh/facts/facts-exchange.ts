@@ -8,7 +8,7 @@
 import { deltaBytes } from './facts-deltas.ts';
 import type { DeltaBatch } from './facts-deltas.ts';
 import type { FactsHint, FactsMessage } from './facts-message.ts';
-import { isUrgent } from './facts-talk.ts';
+import { isUrgent } from './exchange-state.ts';
 import type { FactsOutcome } from './facts.ts';
 import { memberOf } from '../membership/member-changes.ts';
 import { gossipPartners, publishHint, schedule, sendGossip } from '../mesh-state.ts';

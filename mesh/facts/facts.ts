@@ -13,7 +13,7 @@ import type { DeltaBatch } from './facts-deltas.ts';
 import { changedKeys, isWithinLimits, merged, originOf, tooLarge } from './facts-origin.ts';
 import type { Origin } from './facts-origin.ts';
 import type { NodeFacts } from '../mesh.ts';
-import type { PeerSigner } from '../belonging/peer-signer.ts';
+import type { PeerSigner } from '../identity/peer-signer.ts';
 import { signedBytes } from './signed-facts.ts';
 import type { FactEntry, FactsDelta, FactsVersion } from './signed-facts.ts';
 import type { PeerId } from '../transport.ts';

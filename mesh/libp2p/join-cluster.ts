@@ -3,14 +3,14 @@
 import { X509Certificate } from 'node:crypto';
 import { SkeinError } from '../../runtime/index.ts';
 import type { Result } from '../../runtime/index.ts';
-import { sameSecret, verifyEd25519 } from '../belonging/ed25519-signer.ts';
-import { proveJoin } from '../belonging/join-proof.ts';
-import type { JoinGrant } from '../belonging/membership-authority.ts';
-import { checkCertificate } from '../belonging/membership-certificate.ts';
-import type { AuthorityKeys } from '../belonging/token.ts';
+import { sameSecret, verifyEd25519 } from '../identity/ed25519-signer.ts';
+import { proveJoin } from '../identity/join-proof.ts';
+import type { JoinGrant } from '../identity/membership-authority.ts';
+import { checkCertificate } from '../identity/membership-certificate.ts';
+import type { AuthorityKeys } from '../identity/token.ts';
 import { joinVerdict } from './join-messages.ts';
-import { meetByToken, refusal } from './token-meeting.ts';
-import type { Meeting, MeetingOptions } from './token-meeting.ts';
+import { meetByToken, refusal } from './token-handshake.ts';
+import type { Meeting, MeetingOptions } from './token-handshake.ts';
 
 export interface JoinOptions extends Omit<MeetingOptions, 'limitBytes'> {
   /** The requested name and zone; see JoinRequest. */

@@ -7,9 +7,9 @@
 //     | <--- grant, or why not ---------------- |
 
 import { z } from 'zod';
-import { joinRequest } from '../belonging/join-request.ts';
-import { tieRequest } from '../belonging/tie-request.ts';
-import { JOIN_NONCE_BYTES } from '../belonging/join-transcript.ts';
+import { joinRequest } from '../identity/join-request.ts';
+import { tieRequest } from '../identity/federation-request.ts';
+import { JOIN_NONCE_BYTES } from '../identity/join-transcript.ts';
 
 const bytes = (maxLength: number) =>
   z.instanceof(Uint8Array).refine((value) => value.length <= maxLength, `over ${maxLength} bytes`);

@@ -9,28 +9,28 @@ import { asSkeinError, assert, failed, SkeinError } from '../../runtime/index.ts
 import type { Clock, Logger, Random, Result } from '../../runtime/index.ts';
 import { createDatagrams } from '../datagram/datagrams.ts';
 import type { Datagrams } from '../datagram/datagrams.ts';
-import { createExpressLinks } from '../express/express-links.ts';
-import { putLaneOn } from '../express/express-socket.ts';
-import { dialChannel } from '../express/tls-channel.ts';
+import { createExpressLinks } from '../dedicated/dedicated-links.ts';
+import { putLaneOn } from '../dedicated/dedicated-socket.ts';
+import { dialChannel } from '../dedicated/tls-channel.ts';
 import { openUdpSocket } from '../datagram/udp-datagram-socket.ts';
-import { createPeerSigner } from '../belonging/ed25519-peer-signer.ts';
-import type { Identity } from '../belonging/identity.ts';
-import { JOIN_PROTOCOL } from '../belonging/join-transcript.ts';
-import type { MembershipAuthority } from '../belonging/membership-authority.ts';
-import { createOwnLife } from '../belonging/own-life.ts';
+import { createPeerSigner } from '../identity/ed25519-peer-signer.ts';
+import type { Identity } from '../identity/identity.ts';
+import { JOIN_PROTOCOL } from '../identity/join-transcript.ts';
+import type { MembershipAuthority } from '../identity/membership-authority.ts';
+import { createOwnLife } from '../identity/clone-detection.ts';
 import { HINT_TOPIC } from '../mesh-state.ts';
 import { formatRelayHint } from '../links/relay-hint.ts';
-import type { AuthorityKeys } from '../belonging/token.ts';
-import type { GuestTransport } from '../ties/guest-transport.ts';
+import type { AuthorityKeys } from '../identity/token.ts';
+import type { GuestTransport } from '../federation/remote-transport.ts';
 import type { PeerId, Transport, TransportHandlers } from '../transport.ts';
-import { createAdmissionGate } from './admission-gate.ts';
-import type { AdmissionGate } from './admission-gate.ts';
+import { createAdmissionGate } from './connection-gate.ts';
+import type { AdmissionGate } from './connection-gate.ts';
 import { createGatedRegistrar } from './gated-registrar.ts';
-import { createGuests } from './guests.ts';
-import type { Guests } from './guests.ts';
+import { createGuests } from './remote-zone-links.ts';
+import type { Guests } from './remote-zone-links.ts';
 import { openHeaded, readHeaded } from './headed-stream.ts';
 import { formatHostPort } from '../links/host-port.ts';
-import { fromMultiaddr, parseHostPort, toMultiaddr } from './host-ports.ts';
+import { fromMultiaddr, parseHostPort, toMultiaddr } from './multiaddrs.ts';
 import { createJoinAcceptor } from './join-acceptor.ts';
 import { createLinks } from './links.ts';
 import type { Links } from './links.ts';
@@ -67,7 +67,7 @@ export interface Libp2pTransportOptions {
   readonly authority: () => AuthorityKeys;
   /** This peer's membership certificate. It is read for each handshake, so that a renewed one is used at once. */
   readonly certificate: () => Uint8Array;
-  /** Makes a pass for other zones; see ties/guest-transport.ts. */
+  /** Makes a pass for other zones; see mesh/federation/remote-transport.ts. */
   readonly pass?: () => Uint8Array | undefined;
   readonly membership: Pick<MembershipAuthority, 'redeem' | 'redeemTie' | 'standing'>;
   /** When this process began, with a random fraction: it tells apart two with one identity. Default: now. */

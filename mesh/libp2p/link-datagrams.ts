@@ -3,7 +3,7 @@
 import type { Connection } from '@libp2p/interface';
 import type { Datagrams } from '../datagram/datagrams.ts';
 import type { DatagramSession } from '../datagram/datagram-session.ts';
-import { fromMultiaddr } from './host-ports.ts';
+import { fromMultiaddr } from './multiaddrs.ts';
 import type { LinkTerms } from './link-terms.ts';
 
 /** Undefined on a relayed link, whose address belongs to the relay. */

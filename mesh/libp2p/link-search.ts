@@ -13,7 +13,7 @@ import type { Lane as LaneName, PeerId } from '../transport.ts';
 import { firstOpen, within } from './dial-race.ts';
 import { reasonOf, withTry } from './dial-reasons.ts';
 import { createFramedStream } from './framed-stream.ts';
-import { parseHostPort, toMultiaddr } from './host-ports.ts';
+import { parseHostPort, toMultiaddr } from './multiaddrs.ts';
 import type { LinkTerms } from './link-terms.ts';
 import { LANES } from './link.ts';
 import type { Link, Way, Wish } from './link.ts';

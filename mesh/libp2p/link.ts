@@ -7,9 +7,9 @@
 import type { Connection } from '@libp2p/interface';
 import type { Timer } from '../../runtime/index.ts';
 import type { DatagramSession } from '../datagram/datagram-session.ts';
-import type { LifeWord } from '../belonging/own-life.ts';
+import type { LifeWord } from '../identity/clone-detection.ts';
 import type { Lane as LaneName, PeerId } from '../transport.ts';
-import type { Attended } from '../express/express-links.ts';
+import type { Attended } from '../dedicated/dedicated-links.ts';
 import type { DialTry } from './dial-reasons.ts';
 import type { Lane } from './lane.ts';
 import type { LinkTerms } from './link-terms.ts';

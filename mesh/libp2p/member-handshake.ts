@@ -16,11 +16,11 @@ import { SkeinError } from '../../runtime/index.ts';
 import type { ErrorCode } from '../../runtime/index.ts';
 import { SECRET_BYTES } from '../datagram/datagram-cipher.ts';
 import type { DatagramOffer } from '../datagram/datagrams.ts';
-import { verifyEd25519 } from '../belonging/ed25519-signer.ts';
-import { judgeMember } from '../belonging/member-judgement.ts';
-import type { MembershipAuthority } from '../belonging/membership-authority.ts';
-import { lifeWord } from '../belonging/own-life.ts';
-import type { LifeWord, OwnLife } from '../belonging/own-life.ts';
+import { verifyEd25519 } from '../identity/ed25519-signer.ts';
+import { judgeMember } from '../identity/member-verification.ts';
+import type { MembershipAuthority } from '../identity/membership-authority.ts';
+import { lifeWord } from '../identity/clone-detection.ts';
+import type { LifeWord, OwnLife } from '../identity/clone-detection.ts';
 import type { PeerId } from '../transport.ts';
 import type { FramedStream } from './framed-stream.ts';
 

@@ -2,10 +2,10 @@
 
 import type { Server, Socket } from 'node:net';
 import type { Transport } from '@libp2p/interface';
-import { EXPRESS_ID_BYTES } from '../express/express-keys.ts';
-import type { ExpressLinks } from '../express/express-links.ts';
-import { acceptChannel, EXPRESS_BYTE } from '../express/tls-channel.ts';
-import type { AdmissionGate } from './admission-gate.ts';
+import { EXPRESS_ID_BYTES } from '../dedicated/dedicated-keys.ts';
+import type { ExpressLinks } from '../dedicated/dedicated-links.ts';
+import { acceptChannel, EXPRESS_BYTE } from '../dedicated/tls-channel.ts';
+import type { AdmissionGate } from './connection-gate.ts';
 
 export interface SharedPort {
   /** Makes a transport of libp2p whose listeners get only what is for them. */

@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { SkeinError } from '../../runtime/index.ts';
 import type { Logger } from '../../runtime/index.ts';
 import type { AddressBook, AddressBookEntry } from './address-book.ts';
-import { writePrivateFile } from '../belonging/private-file.ts';
+import { writePrivateFile } from '../identity/private-file.ts';
 
 const entry = z.object({ peer: z.string(), addresses: z.array(z.string()), seenMs: z.number() });
 

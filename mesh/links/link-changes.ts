@@ -4,7 +4,7 @@
 
 import { openExchange } from '../facts/facts-exchange.ts';
 import { met } from './known-addresses.ts';
-import { endLink, sameTexts, timeLinks, waysOf } from './link-keeping.ts';
+import { endLink, sameTexts, timeLinks, waysOf } from './link-policy.ts';
 import { applyOutcome, perform } from '../membership/member-changes.ts';
 import type { MemberUpdate } from '../membership/member-claim.ts';
 import { openSync } from '../membership/member-sync.ts';

@@ -2,9 +2,9 @@
 
 import { unreachable } from '../../runtime/index.ts';
 import type { DetectorEffect } from './failure-detector.ts';
-import { followMember, sameTexts } from '../links/link-keeping.ts';
+import { followMember, sameTexts } from '../links/link-policy.ts';
 import type { MemberUpdate } from './member-claim.ts';
-import { timeNews } from './member-news.ts';
+import { timeNews } from './member-updates.ts';
 import type { MemberChange, MembershipOutcome } from './membership.ts';
 import type { Member } from '../mesh.ts';
 import {

@@ -4,7 +4,7 @@
 // that the peer signed, so such a claim carries the signature of its `alive`.
 
 import type { MemberStatus } from '../mesh.ts';
-import type { PeerSigner } from '../belonging/peer-signer.ts';
+import type { PeerSigner } from '../identity/peer-signer.ts';
 import type { PeerId } from '../transport.ts';
 
 /** Separates these signatures from all others by the same key. */

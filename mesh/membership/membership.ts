@@ -18,7 +18,7 @@ import type { MemberUpdate } from './member-claim.ts';
 import type { MemberStatus } from '../mesh.ts';
 import { createPeerSet } from '../peer-set.ts';
 import type { PeerSet } from '../peer-set.ts';
-import type { PeerSigner } from '../belonging/peer-signer.ts';
+import type { PeerSigner } from '../identity/peer-signer.ts';
 import { createSuspicions } from './suspicion.ts';
 import type { MeshTiming } from '../timing.ts';
 import type { PeerId } from '../transport.ts';

@@ -1,4 +1,4 @@
-// docs/safety.md on installed machines: the short form of `npm run torture -- --containers`, and a shutdown.
+// docs/concepts/safety.md on installed machines: the short form of `npm run torture -- --containers`, and a shutdown.
 
 import assert from 'node:assert/strict';
 import { eventually } from '../e2e/small-zone.ts';

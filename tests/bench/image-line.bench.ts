@@ -12,7 +12,7 @@ import { loadavg } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs, promisify } from 'node:util';
-import type { ApiList } from '../../cli/watch.ts';
+import type { ApiList } from '../../cli/client/watch.ts';
 import { createRegistry } from '../containerd/image-registry.ts';
 import { machineTrouble } from '../containerd/machine.ts';
 import type { Machine } from '../containerd/machine.ts';

@@ -16,11 +16,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createAuthority } from '../actors/api/certificates.ts';
-import {
-  createIngressScene,
-  ingress,
-  leading,
-} from '../actors/node/routing/ingress/ingress-scene.ts';
+import { createIngressScene, ingress, leading } from '../actors/node/ingress/ingress-scene.ts';
 import { somePorts } from '../some-ports.ts';
 
 const [requests = 20_000, hosts = 1_000] = process.argv.slice(2).map(Number);

@@ -2,8 +2,8 @@
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { dutyKey } from '../../actors/zone/duties/duty.ts';
-import { formatBehalf } from '../../actors/objects/behalf.ts';
-import type { Behalf } from '../../actors/objects/behalf.ts';
+import { formatBehalf } from '../../actors/objects/store/write-origin.ts';
+import type { Behalf } from '../../actors/objects/store/write-origin.ts';
 import { encodeObject } from '../../actors/objects/store/object-codec.ts';
 import { objectKey, storeKey } from '../../actors/objects/store/object-keys.ts';
 import { createObjects } from '../../actors/objects/store/object-store.ts';
@@ -12,7 +12,7 @@ import { encodeCommand } from '../../consensus/store/command.ts';
 import { createStateMachine } from '../../consensus/store/state-machine.ts';
 import type { Compare, Operation, Transaction } from '../../consensus/index.ts';
 import { createSystemClock } from '../../runtime/index.ts';
-import { judgeOf } from '../actors/zone/judgement/judged-store.ts';
+import { judgeOf } from '../actors/zone/write-guard/guarded-store.ts';
 import { createMemoryStore } from '../actors/objects/memory-store.ts';
 
 const users = 1_000;

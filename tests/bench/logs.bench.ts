@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { parseArgs } from 'node:util';
-import { archivePlaces } from '../../actors/node/logs/archive-places.ts';
-import { packArchive } from '../../actors/node/logs/archivist/packing.ts';
-import { searchLogs } from '../../actors/node/logs/archivist/search.ts';
-import type { LogQuestion } from '../../actors/node/logs/log-question.ts';
+import { archivePlaces } from '../../actors/node/logs/archive-paths.ts';
+import { packArchive } from '../../actors/node/logs/worker/compression.ts';
+import { searchLogs } from '../../actors/node/logs/worker/search.ts';
+import type { LogQuestion } from '../../actors/node/logs/peer-query.ts';
 import { NEEDLE, usualLog } from './logs/usual-logs.ts';
 
 const { values } = parseArgs({ options: { megabytes: { type: 'string', default: '1024' } } });

@@ -3,11 +3,11 @@
 import assert from 'node:assert/strict';
 import { uidOfNamespace } from '../../actors/objects/namespace-uid.ts';
 import { createObjects } from '../../actors/objects/store/object-store.ts';
-import { alertResources } from '../../actors/peer/resources/skein-alerts.ts';
-import { firingKey, idOf } from '../../actors/zone/alerts/alert.ts';
-import type { Alert } from '../../actors/zone/alerts/alert.ts';
-import type { Notice } from '../../actors/zone/alerts/notice.ts';
-import type { Receiver } from '../../actors/zone/alerts/receivers/receiver.ts';
+import { alertResources } from '../../actors/peer/health/alert-resources.ts';
+import { firingKey, idOf } from '../../actors/zone/health/alert.ts';
+import type { Alert } from '../../actors/zone/health/alert.ts';
+import type { Notice } from '../../actors/zone/health/notification.ts';
+import type { Receiver } from '../../actors/zone/health/receivers/receiver.ts';
 import { levelKey } from '../../consensus/index.ts';
 import { createSystemClock, failed, ok, SkeinError } from '../../runtime/index.ts';
 import { createMemoryStore } from '../actors/objects/memory-store.ts';

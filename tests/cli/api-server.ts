@@ -6,15 +6,15 @@ import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { startHttpsServer } from '../../actors/api/http/https-server.ts';
 import type { ExtraResources } from '../../actors/api/extra-resources.ts';
-import type { PodStreams } from '../../actors/objects/pod-streams.ts';
-import type { LeafSource } from '../../actors/series/leaf.ts';
-import { kubeconfigText } from '../../cli/kubeconfig-text.ts';
+import type { PodStreams } from '../../actors/objects/containers/pod-streams.ts';
+import type { LeafSource } from '../../actors/promql/leaf.ts';
+import { kubeconfigText } from '../../cli/kubeconfig/kubeconfig-text.ts';
 import { runProgram } from '../../cli/program.ts';
-import type { Terminal } from '../../cli/terminal.ts';
+import type { Terminal } from '../../cli/shell/terminal.ts';
 import { createSystemClock } from '../../runtime/index.ts';
 import { createAuthority } from '../actors/api/certificates.ts';
-import type { Fixture } from '../actors/api/gateway-fixture.ts';
-import { createFixture } from '../actors/api/gateway-fixture.ts';
+import type { Fixture } from '../actors/api/api-fixture.ts';
+import { createFixture } from '../actors/api/api-fixture.ts';
 import type { MemoryStore } from '../actors/objects/memory-store.ts';
 
 export interface Ran {

@@ -10,7 +10,7 @@ import { NEWEST_LEVEL, raiseLevel } from '../../consensus/index.ts';
 import { GEESE } from '../actors/kinds/custom/sample-definitions.ts';
 import { applyManifest } from '../../cli/apply/apply-manifest.ts';
 import { takenOver } from '../../cli/apply/takeover.ts';
-import { refused } from '../../cli/failure.ts';
+import { refused } from '../../cli/shell/failure.ts';
 import type { ApiServer } from './api-server.ts';
 import { startApiServer } from './api-server.ts';
 

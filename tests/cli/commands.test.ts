@@ -6,9 +6,9 @@ import { join } from 'node:path';
 import { parse } from 'yaml';
 import type { ApiServer } from './api-server.ts';
 import { runAs, startApiServer } from './api-server.ts';
-import { kubeconfigText } from '../../cli/kubeconfig-text.ts';
-import { readKubeconfig } from '../../cli/kubeconfig.ts';
-import { deployment, pod } from '../actors/api/gateway-fixture.ts';
+import { kubeconfigText } from '../../cli/kubeconfig/kubeconfig-text.ts';
+import { readKubeconfig } from '../../cli/kubeconfig/kubeconfig.ts';
+import { deployment, pod } from '../actors/api/api-fixture.ts';
 
 const text = (...objects: readonly unknown[]): string =>
   objects.map((object) => JSON.stringify(object)).join('\n---\n');

@@ -1,12 +1,12 @@
 // What a person is told of copies in several zones: why they are where they are, and what emptying a zone means.
 
 import { doesNotMatch, equal, match } from 'node:assert/strict';
-import { evacuations } from '../../actors/peer/resources/skein-evacuations.ts';
-import { explanations } from '../../actors/peer/resources/explanation-resource.ts';
+import { evacuations } from '../../actors/peer/federation/evacuation-resource.ts';
+import { explanations } from '../../actors/peer/scheduling/explanation-resource.ts';
 import { createObjects } from '../../actors/objects/store/object-store.ts';
-import { charterKey, charterOf, ownZoneKey } from '../../actors/objects/zones/charter.ts';
-import type { Charter, CharterDesk } from '../../actors/objects/zones/charter.ts';
-import { countsKey, sharesKey } from '../../actors/objects/zones/zone-records.ts';
+import { charterKey, charterOf, ownZoneKey } from '../../actors/objects/federation/charter.ts';
+import type { Charter, CharterDesk } from '../../actors/objects/federation/charter.ts';
+import { countsKey, sharesKey } from '../../actors/objects/federation/zone-records.ts';
 import { createSystemClock } from '../../runtime/index.ts';
 import { createMemoryStore } from '../actors/objects/memory-store.ts';
 import { testDeployment } from '../actors/zone/replication/cluster.ts';

@@ -2,13 +2,13 @@
 
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
-import type { LogQuestion } from '../../actors/node/logs/log-question.ts';
+import type { LogQuestion } from '../../actors/node/logs/peer-query.ts';
 import type { FoundLogs } from '../../actors/node/logs/log-search.ts';
 import { createObjects } from '../../actors/objects/store/object-store.ts';
-import { logs } from '../../actors/peer/resources/skein-logs.ts';
+import { logs } from '../../actors/peer/logs/resources.ts';
 import { createSystemClock, ok } from '../../runtime/index.ts';
 import { createMemoryStore } from '../actors/objects/memory-store.ts';
-import { deployment } from '../actors/api/gateway-fixture.ts';
+import { deployment } from '../actors/api/api-fixture.ts';
 import type { ApiServer } from './api-server.ts';
 import { runAs, startApiServer } from './api-server.ts';
 

@@ -3,12 +3,16 @@
 import assert from 'node:assert/strict';
 import { PassThrough, Readable } from 'node:stream';
 import type { ExtraResource } from '../../actors/api/extra-resources.ts';
-import type { ExecOptions, LogOptions, PodStreams } from '../../actors/objects/pod-streams.ts';
+import type {
+  ExecOptions,
+  LogOptions,
+  PodStreams,
+} from '../../actors/objects/containers/pod-streams.ts';
 import type { PeerObject } from '../../cli/commands/peers.ts';
 import { peersTable } from '../../cli/commands/peers.ts';
 import { statusText } from '../../cli/commands/status.ts';
 import { failed, ok, SkeinError } from '../../runtime/index.ts';
-import { pod } from '../actors/api/gateway-fixture.ts';
+import { pod } from '../actors/api/api-fixture.ts';
 import type { ApiServer } from './api-server.ts';
 import { startApiServer } from './api-server.ts';
 

@@ -2,7 +2,7 @@
 
 import { spawn } from 'node:child_process';
 import { connect } from 'node:net';
-import type { PodStreams } from '../../actors/objects/pod-streams.ts';
+import type { PodStreams } from '../../actors/objects/containers/pod-streams.ts';
 import { failed, ok, SkeinError } from '../../runtime/index.ts';
 
 /** Commands run in that directory. */

@@ -3,10 +3,13 @@
 import assert from 'node:assert/strict';
 import type { ExtraResource } from '../../actors/api/extra-resources.ts';
 import { ADOPT, PLACEMENT_NAME } from '../../actors/kinds/skein/placement.ts';
-import { acceptances } from '../../actors/peer/resources/acceptances.ts';
-import { acceptedKey, findingChange } from '../../actors/zone/federation/following/finding.ts';
+import { acceptances } from '../../actors/peer/federation/acceptance-resource.ts';
+import {
+  acceptedKey,
+  findingChange,
+} from '../../actors/zone/federation/mirroring/mirror-conflict.ts';
 import { createObjects } from '../../actors/objects/store/object-store.ts';
-import { ownZoneKey } from '../../actors/objects/zones/charter.ts';
+import { ownZoneKey } from '../../actors/objects/federation/charter.ts';
 import { levelKey } from '../../consensus/index.ts';
 import { ok } from '../../runtime/index.ts';
 import { createMemoryStore } from '../actors/objects/memory-store.ts';

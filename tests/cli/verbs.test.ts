@@ -16,14 +16,14 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate as turn } from 'node:timers/promises';
-import { parseArguments } from '../../cli/arguments.ts';
-import { commands } from '../../cli/command-table.ts';
+import { parseArguments } from '../../cli/shell/arguments.ts';
+import { commands } from '../../cli/shell/command-table.ts';
 import { parseForward } from '../../cli/commands/port-forward.ts';
 import { parsePlace } from '../../cli/commands/cp.ts';
 import { splitLine } from '../../cli/completion/shell-line.ts';
-import { agoText, parseWaitMs } from '../../cli/durations.ts';
-import { LEFT_OUT } from '../../cli/kubectl-line.ts';
-import { deployment, pod } from '../actors/api/gateway-fixture.ts';
+import { agoText, parseWaitMs } from '../../cli/shell/durations.ts';
+import { LEFT_OUT } from '../../cli/shell/kubectl-line.ts';
+import { deployment, pod } from '../actors/api/api-fixture.ts';
 import type { ApiServer, Ran } from './api-server.ts';
 import { runAs, startApiServer } from './api-server.ts';
 import { podProcesses } from './pod-processes.ts';
@@ -423,7 +423,7 @@ red \u001b[31m\nnext
   });
 
   it('the page about the program has each verb, and each that stays with kubectl', () => {
-    const page = readFileSync('docs/cli.md', 'utf8');
+    const page = readFileSync('docs/guides/cli.md', 'utf8');
     for (const name of [...commands.map((one) => one.name), ...LEFT_OUT]) {
       assert.ok(page.includes(`| \`${name}\` |`), name);
     }

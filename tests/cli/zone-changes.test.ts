@@ -1,9 +1,9 @@
 // What a person does about zones that are lost for good, from the command to the charter.
 
 import { equal, match } from 'node:assert/strict';
-import { zoneChanges } from '../../actors/peer/resources/zone-changes.ts';
+import { zoneChanges } from '../../actors/peer/federation/zone-change-resource.ts';
 import { ok } from '../../runtime/index.ts';
-import { createTiedDesks, entryOf } from '../actors/zone/federation/charter/tied-desks.ts';
+import { createTiedDesks, entryOf } from '../actors/zone/federation/charter/charter-clients.ts';
 import { startApiServer } from './api-server.ts';
 import type { ApiServer } from './api-server.ts';
 

@@ -5,7 +5,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { parseAllDocuments } from 'yaml';
-import { deployment, pod } from '../actors/api/gateway-fixture.ts';
+import { deployment, pod } from '../actors/api/api-fixture.ts';
 import type { ApiServer, Ran } from '../cli/api-server.ts';
 import { startApiServer } from '../cli/api-server.ts';
 import { run } from '../e2e/cluster.ts';

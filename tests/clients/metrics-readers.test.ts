@@ -24,7 +24,7 @@ describe('readers of metrics', () => {
   const scratch = temporaryDirectory();
   let access: { readonly url: string; readonly ca: string; readonly token: string };
 
-  // As docs/metrics.md says.
+  // As docs/guides/metrics.md says.
   before(async () => {
     const { cluster, follower } = shared();
     const skein = async (line: string): Promise<string> => {

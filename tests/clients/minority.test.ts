@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { CoreV1Api } from '@kubernetes/client-node';
 import type { ApiException } from '@kubernetes/client-node';
-import { PEER_NAMES } from '../../cli/flight/flock.ts';
+import { PEER_NAMES } from '../../cli/demo/demo-cluster.ts';
 import { run } from '../e2e/cluster.ts';
 import type { Ran } from '../e2e/cluster.ts';
 import { eventually } from '../e2e/small-zone.ts';

@@ -6,7 +6,7 @@ import { createServer } from 'node:http';
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { decodeProtobuf } from '../../actors/api/protobuf/decode.ts';
-import { createFixture } from '../actors/api/gateway-fixture.ts';
+import { createFixture } from '../actors/api/api-fixture.ts';
 import { run, temporaryDirectory } from '../e2e/cluster.ts';
 import { clientsOrSkip } from './clients.ts';
 

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import type { HorizontalPodAutoscaler } from 'kubernetes-types/autoscaling/v2.d.ts';
 import { describe, it } from 'mocha';
-import { quantityUnits } from '../../actors/kinds/values/quantity.ts';
-import type { Client } from '../../cli/client.ts';
+import { quantityUnits } from '../../actors/values/quantity.ts';
+import type { Client } from '../../cli/client/client.ts';
 import { run, temporaryDirectory } from '../e2e/cluster.ts';
 import { eventually } from '../e2e/small-zone.ts';
 import { clientsOrSkip } from './clients.ts';

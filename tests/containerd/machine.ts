@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { missingPackages } from '../debian-packages.ts';
-import { HANG_MS } from '../patience.ts';
+import { HANG_MS } from '../timeouts.ts';
 import { skipBecause } from '../skip-because.ts';
 import { places, writeEngineConfig } from './engine-config.ts';
 import { machineOf } from './given-engine.ts';

@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { appendFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { statFields } from '../../actors/node/containers/keeper/process-identity.ts';
-import { HANG_MS } from '../patience.ts';
+import { HANG_MS } from '../timeouts.ts';
 
 export interface ServicePlan {
   /** All words, with what comes before the program to run it elsewhere. */

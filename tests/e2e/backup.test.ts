@@ -11,7 +11,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import type { ApiObject } from '../../cli/watch.ts';
+import type { ApiObject } from '../../cli/client/watch.ts';
 import { startBucketServer } from '../actors/zone/backup/bucket-server.ts';
 import type { Ran } from './cluster.ts';
 import { EXAMPLE, isReady, skein, temporaryDirectory, threeReady, untilPods } from './cluster.ts';

@@ -5,7 +5,7 @@ import { mkdirSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import type { ApiList } from '../../cli/watch.ts';
+import type { ApiList } from '../../cli/client/watch.ts';
 import { somePorts } from '../some-ports.ts';
 import { skein, temporaryDirectory } from './cluster.ts';
 import { eventually } from './small-zone.ts';

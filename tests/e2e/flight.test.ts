@@ -1,10 +1,10 @@
 // What three peers on one machine must show, against real processes: kill them, stop them, start them again.
 
 import assert from 'node:assert/strict';
-import { answersOf, frontOf } from '../../cli/flight/service-check.ts';
-import { PEER_NAMES } from '../../cli/flight/flock.ts';
-import { CommandFailure } from '../../cli/failure.ts';
-import type { ApiList } from '../../cli/watch.ts';
+import { answersOf, frontOf } from '../../cli/demo/service-check.ts';
+import { PEER_NAMES } from '../../cli/demo/demo-cluster.ts';
+import { CommandFailure } from '../../cli/shell/failure.ts';
+import type { ApiList } from '../../cli/client/watch.ts';
 import type { Cluster, PeerName } from './cluster.ts';
 import {
   createNamespace,
@@ -16,7 +16,7 @@ import {
   threeReady,
   untilPods,
 } from './cluster.ts';
-import { HANG_MS } from '../patience.ts';
+import { HANG_MS } from '../timeouts.ts';
 import { eventually, untilWritten } from './small-zone.ts';
 import { pressSteadily } from './steady-requests.ts';
 

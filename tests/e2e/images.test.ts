@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Event, Pod } from 'kubernetes-types/core/v1.d.ts';
-import type { ApiObject } from '../../cli/watch.ts';
+import type { ApiObject } from '../../cli/client/watch.ts';
 import { createRegistry } from '../containerd/image-registry.ts';
 import { machinesOrSkip } from '../containerd/machine.ts';
 import type { Service } from '../containerd/service-process.ts';

@@ -5,7 +5,7 @@ import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { DIAL_REASON } from '../../mesh/index.ts';
 import { missingPackages } from '../debian-packages.ts';
-import { HANG_MS } from '../patience.ts';
+import { HANG_MS } from '../timeouts.ts';
 import { skipBecause } from '../skip-because.ts';
 import { sandboxTrouble, tryInside } from '../torture/sandbox.ts';
 import { NAT_PROBE } from './nat/network.ts';

@@ -1,7 +1,7 @@
 // A peer without controllers stands in for a bare kube-apiserver, as tests of operators expect it.
 
 import assert from 'node:assert/strict';
-import type { ApiList } from '../../cli/watch.ts';
+import type { ApiList } from '../../cli/client/watch.ts';
 import { GEESE } from '../actors/kinds/custom/sample-definitions.ts';
 import { EXAMPLE, threeReady, untilPods } from './cluster.ts';
 import { createSmallZone, eventually, insist } from './small-zone.ts';

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
-import type { ApiObject } from '../../cli/watch.ts';
+import type { ApiObject } from '../../cli/client/watch.ts';
 import { machinesOrSkip } from '../containerd/machine.ts';
 import { isReady, nodeOf, run, untilPods } from './cluster.ts';
 import { startMachineZone } from './machine-zone.ts';

@@ -9,7 +9,7 @@ import { besideMachine } from '../containerd/machine-network.ts';
 import { givePower, takePower } from '../containerd/machine-power.ts';
 import { machinesOrSkip } from '../containerd/machine.ts';
 import { missingPackages } from '../debian-packages.ts';
-import { HANG_MS } from '../patience.ts';
+import { HANG_MS } from '../timeouts.ts';
 import { skipBecause } from '../skip-because.ts';
 import { isReady, temporaryDirectory, untilPods } from './cluster.ts';
 import { startMachineZone } from './machine-zone.ts';

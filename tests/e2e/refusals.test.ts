@@ -5,8 +5,8 @@ import { chmodSync, existsSync, mkdirSync, readdirSync, writeFileSync } from 'no
 import { createServer } from 'node:net';
 import type { AddressInfo, Server } from 'node:net';
 import { join } from 'node:path';
-import type { ChildPeer, Ready } from '../../cli/flight/child-peer.ts';
-import { startChild } from '../../cli/flight/child-peer.ts';
+import type { ChildPeer, Ready } from '../../cli/demo/child-peer.ts';
+import { startChild } from '../../cli/demo/child-peer.ts';
 import type { Ran } from './cluster.ts';
 import { somePorts } from '../some-ports.ts';
 import { run, skein, temporaryDirectory } from './cluster.ts';

@@ -7,7 +7,7 @@ import { request } from 'node:https';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { parse } from 'yaml';
-import { startChild } from '../../cli/flight/child-peer.ts';
+import { startChild } from '../../cli/demo/child-peer.ts';
 import { PROGRAM } from '../program.ts';
 import { somePorts } from '../some-ports.ts';
 import { temporaryDirectory } from './cluster.ts';

@@ -1,8 +1,8 @@
 // Requests one after the other at each of some addresses, until told to stop: to see whether a Service ever fails.
 
 import { setTimeout as delay } from 'node:timers/promises';
-import { ask } from '../../cli/flight/service-check.ts';
-import { HANG_MS } from '../patience.ts';
+import { ask } from '../../cli/demo/service-check.ts';
+import { HANG_MS } from '../timeouts.ts';
 
 /** Between an answer and the next request. */
 const REST_MS = 20;

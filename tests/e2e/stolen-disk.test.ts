@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { cpSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { keepSecretKeys } from '../../actors/zone/admission/secret-key-keeping.ts';
+import { keepSecretKeys } from '../../actors/zone/pki/secret-key-distribution.ts';
 import { nodeDisk, surveyLog } from '../../consensus/index.ts';
 import type { Store } from '../../consensus/index.ts';
 import { loadIdentity } from '../../mesh/index.ts';

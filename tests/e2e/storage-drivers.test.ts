@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { VolumeAttachment } from 'kubernetes-types/storage/v1.d.ts';
-import type { ApiList } from '../../cli/watch.ts';
+import type { ApiList } from '../../cli/client/watch.ts';
 import { mountsBelow } from '../../actors/node/containers/volumes/disk/mount-table.ts';
 import { needsMounts } from '../actors/node/containers/volumes/disk-harness.ts';
 import { createDriverStore } from '../storage-driver/driver-store.ts';

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.d.ts';
-import type { ApiList } from '../../cli/watch.ts';
+import type { ApiList } from '../../cli/client/watch.ts';
 import { createSmallZone, eventually, insist } from './small-zone.ts';
 import type { SmallZone } from './small-zone.ts';
 

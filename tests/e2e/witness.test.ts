@@ -1,7 +1,7 @@
 // Two machines and a witness, as real processes: any one of the three may be killed.
 
 import assert from 'node:assert/strict';
-import type { ApiList } from '../../cli/watch.ts';
+import type { ApiList } from '../../cli/client/watch.ts';
 import { EXAMPLE, nodeOf, threeReady, untilPods } from './cluster.ts';
 import { createSmallZone, eventually, untilWritten } from './small-zone.ts';
 import type { SmallZone } from './small-zone.ts';

@@ -3,7 +3,7 @@
 import { decodeProtobuf } from '../../actors/api/protobuf/decode.ts';
 import { encodeObject } from '../../actors/api/protobuf/frames.ts';
 import { StatusError } from '../../actors/api/status.ts';
-import { compileExpression } from '../../actors/expressions/expression.ts';
+import { compileExpression } from '../../actors/cel/expression.ts';
 import { parseCronSchedule } from '../../actors/kinds/batch/cron-schedule.ts';
 import { createCronTimes } from '../../actors/kinds/batch/cron-times.ts';
 import { parseJsonPath } from '../../actors/kinds/custom/json-path.ts';
@@ -20,8 +20,8 @@ import {
   encodeSynStream,
 } from '../../actors/objects/spdy/spdy-frames.ts';
 import { createHeaderReader, createHeaderWriter } from '../../actors/objects/spdy/spdy-headers.ts';
-import { QuestionError } from '../../actors/series/question-error.ts';
-import { parseQuestion } from '../../actors/series/syntax/parser.ts';
+import { QuestionError } from '../../actors/promql/query-error.ts';
+import { parseQuestion } from '../../actors/promql/syntax/parser.ts';
 import { fillTemplate } from '../../cli/json-path/evaluation.ts';
 import { parseTemplate, TemplateError } from '../../cli/json-path/template.ts';
 import { readYaml, SkeinError } from '../../runtime/index.ts';

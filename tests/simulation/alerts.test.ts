@@ -1,7 +1,7 @@
 // Alerts of whole peers in virtual time: a machine that dies, and a zone whose quorum is gone.
 
 import assert from 'node:assert/strict';
-import type { Notice } from '../../actors/zone/alerts/notice.ts';
+import type { Notice } from '../../actors/zone/health/notification.ts';
 import { ok } from '../../runtime/index.ts';
 import { call } from './api-client.ts';
 import { createCluster } from './cluster.ts';

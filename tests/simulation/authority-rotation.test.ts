@@ -1,27 +1,27 @@
 // The cluster's authority is replaced in a zone of whole peers, whose leader dies at each step.
 
 import assert from 'node:assert/strict';
-import { keepAuthority } from '../../actors/zone/admission/authority-keeping.ts';
-import type { AuthorityKeeping } from '../../actors/zone/admission/authority-keeping.ts';
-import { authorityPurpose, encodeAuthority } from '../../actors/zone/admission/authority.ts';
+import { keepAuthority } from '../../actors/zone/pki/authority-holders.ts';
+import type { AuthorityKeeping } from '../../actors/zone/pki/authority-holders.ts';
+import { authorityPurpose, encodeAuthority } from '../../actors/zone/pki/certificate-authority.ts';
 import {
   clusterKey,
   parseCluster,
   peerKey,
   rotationKey,
   sealedAuthorityKey,
-} from '../../actors/zone/admission/records.ts';
-import type { ClusterRecord, RotationWish } from '../../actors/zone/admission/records.ts';
-import { createAuthority, prolonged } from '../../actors/zone/admission/new-authority.ts';
-import type { NewAuthority } from '../../actors/zone/admission/new-authority.ts';
-import { conductRotation } from '../../actors/zone/admission/rotation/rotation-conducting.ts';
-import { followRotation } from '../../actors/zone/admission/rotation/rotation-following.ts';
-import { keysOf, signersOf } from '../../actors/zone/admission/rotation/rotation.ts';
+} from '../../actors/zone/pki/records.ts';
+import type { ClusterRecord, RotationWish } from '../../actors/zone/pki/records.ts';
+import { createAuthority, prolonged } from '../../actors/zone/pki/new-authority.ts';
+import type { NewAuthority } from '../../actors/zone/pki/new-authority.ts';
+import { conductRotation } from '../../actors/zone/pki/rotation/rotation-leader.ts';
+import { followRotation } from '../../actors/zone/pki/rotation/rotation-follower.ts';
+import { keysOf, signersOf } from '../../actors/zone/pki/rotation/rotation.ts';
 import {
   createApiAuthority,
   isSameAuthority,
   periodOf,
-} from '../../actors/zone/admission/x509-authority.ts';
+} from '../../actors/zone/pki/x509-authority.ts';
 import { generateSealingKey, seal } from '../../mesh/index.ts';
 import { createCluster } from './cluster.ts';
 import type { Cluster, UpMember } from './cluster.ts';

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { inNameOf } from '../../actors/objects/store/object-store.ts';
-import type { BackupPlace } from '../../actors/zone/backup/backup-place.ts';
+import type { BackupPlace } from '../../actors/zone/backup/backup-destination.ts';
 import { scheduleKey, SCHEDULES } from '../../actors/zone/backup/backup-schedule.ts';
 import { ok, wait } from '../../runtime/index.ts';
 import { createCluster } from './cluster.ts';

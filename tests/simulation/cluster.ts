@@ -5,9 +5,9 @@
 //                        |  ^
 //                 freeze |  | resume
 
-import { allocations } from '../../actors/peer/resources/allocation-resource.ts';
-import { evictionPolicies } from '../../actors/peer/resources/skein-eviction-policy.ts';
-import { rebalances } from '../../actors/peer/resources/skein-rebalances.ts';
+import { allocations } from '../../actors/peer/scheduling/allocation-resource.ts';
+import { evictionPolicies } from '../../actors/peer/replication/eviction-policy-resource.ts';
+import { rebalances } from '../../actors/peer/scheduling/rebalance-resource.ts';
 import { evictThrough, leaveZone } from '../../actors/peer/leaving.ts';
 import { startPeer } from '../../actors/peer/peer.ts';
 import type { Peer } from '../../actors/peer/peer.ts';
@@ -36,7 +36,7 @@ import { createSimulatedMachine, createSimulatedProber } from './machine.ts';
 import type { SimulatedMachine } from './machine.ts';
 import { noFaults } from './simulated-container-driver.ts';
 import type { ContainerFaults, SimulatedHostOptions } from './simulated-container-driver.ts';
-import { createSimulatedGuests } from './simulated-guests.ts';
+import { createSimulatedGuests } from './simulated-remote-zones.ts';
 import { createSimulatedNetwork } from './simulated-network.ts';
 import type { SimulatedNetwork } from './simulated-network.ts';
 import { createSimulatedSigner } from './simulated-signer.ts';

@@ -1,10 +1,10 @@
 // What must be true once a zone is healed and quiet: every reason why it is not yet, in words.
 
-import { nodeOfLocalVolume } from '../../actors/objects/volume-claims.ts';
+import { nodeOfLocalVolume } from '../../actors/objects/storage/volume-claims.ts';
 import type { ObjectView } from '../../actors/objects/objects.ts';
 import type { Stored } from '../../actors/kinds/kinds.ts';
 import { DUTY_PREFIX, parseHolder } from '../../actors/zone/duties/duty.ts';
-import { allocationKey, readAllocation } from '../../actors/objects/allocation.ts';
+import { allocationKey, readAllocation } from '../../actors/objects/scheduling/allocation.ts';
 import { isConditionTrue } from '../../actors/kinds/meta/conditions.ts';
 import { isNodeReady } from '../../actors/kinds/core/node-status.ts';
 import { prefixEnd } from '../../consensus/index.ts';

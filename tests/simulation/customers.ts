@@ -1,9 +1,9 @@
 // Customers of a Service in a simulation: from each machine that is up they ask every pod that it may lead them to, all the time.
 
-import { createKeptOutlook, standingOf } from '../../actors/node/routing/kept-outlook.ts';
+import { createKeptOutlook, standingOf } from '../../actors/node/routing/endpoint-health.ts';
 import { routesOf } from '../../actors/node/routing/route-table.ts';
 import type { Endpoint } from '../../actors/node/routing/route-table.ts';
-import { slicesOfService } from '../../actors/objects/service-slices.ts';
+import { slicesOfService } from '../../actors/objects/routing/service-slices.ts';
 import type { Cluster, UpMember } from './cluster.ts';
 
 const REST_MS = 20;

@@ -1,7 +1,7 @@
 // Pods that get no time to end are deleted without their node. Their room must come back all the same.
 
 import { equal } from 'node:assert/strict';
-import { allocationKey } from '../../actors/objects/allocation.ts';
+import { allocationKey } from '../../actors/objects/scheduling/allocation.ts';
 import { call } from './api-client.ts';
 import { raiseStage } from './stage.ts';
 

@@ -1,6 +1,6 @@
 // The one history of the zone, pieced together from what every replica tells its watchers, and what is true at each revision of it.
 
-import { allocationKey, readAllocation } from '../../actors/objects/allocation.ts';
+import { allocationKey, readAllocation } from '../../actors/objects/scheduling/allocation.ts';
 import { nodeAllocatable } from '../../actors/kinds/core/node-status.ts';
 import type { Stored } from '../../actors/kinds/kinds.ts';
 import { podRequests } from '../../actors/kinds/pod/pod-requests.ts';

@@ -1,6 +1,6 @@
 // Watches who leads and who holds which duty while a simulation runs: one leader a term, one holder soon.
 
-import { COPIES_DUTY } from '../../actors/objects/storage/copy-decisions.ts';
+import { COPIES_DUTY } from '../../actors/objects/storage/replica-decisions.ts';
 import type { Peer } from '../../actors/peer/peer.ts';
 import type { StoreStatus } from '../../consensus/index.ts';
 import type { Cluster, Life, Member } from './cluster.ts';

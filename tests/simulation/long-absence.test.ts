@@ -4,7 +4,7 @@ import { deepEqual, ok } from 'node:assert/strict';
 import { call } from './api-client.ts';
 import type { ApiCall } from './api-client.ts';
 import type { Cluster } from './cluster.ts';
-import { raiseZones } from './tied-zones.ts';
+import { raiseZones } from './federated-zones.ts';
 
 const CHANGES = 200;
 const COPIES = 6;

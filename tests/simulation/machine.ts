@@ -2,8 +2,11 @@
 
 import type { ContainerDriver } from '../../actors/node/containers/driver/container-driver.ts';
 import type { Prober } from '../../actors/node/containers/pod/prober.ts';
-import type { MachineState, ReadMachineState } from '../../actors/objects/machine-state.ts';
-import type { FrontListener } from '../../actors/node/routing/front-listener.ts';
+import type {
+  MachineState,
+  ReadMachineState,
+} from '../../actors/objects/containers/machine-state.ts';
+import type { FrontListener } from '../../actors/node/routing/proxy-listener.ts';
 import { createMemoryAddressBook } from '../../mesh/index.ts';
 import type { AddressBook } from '../../mesh/index.ts';
 import { failed, ok, SkeinError } from '../../runtime/index.ts';

@@ -2,7 +2,7 @@
 
 import { deepEqual, equal, match } from 'node:assert/strict';
 import type { Stored } from '../../actors/kinds/kinds.ts';
-import { allocationKey, readAllocation } from '../../actors/objects/allocation.ts';
+import { allocationKey, readAllocation } from '../../actors/objects/scheduling/allocation.ts';
 import { call } from './api-client.ts';
 import type { ApiAnswer } from './api-client.ts';
 import { raiseStage } from './stage.ts';

@@ -6,7 +6,11 @@ import { readFileSync } from 'node:fs';
 import { runInThisContext } from 'node:vm';
 import type { Stored } from '../../actors/kinds/kinds.ts';
 import { nodeAllocatable } from '../../actors/kinds/core/node-status.ts';
-import { allocated, allocationKey, readAllocation } from '../../actors/objects/allocation.ts';
+import {
+  allocated,
+  allocationKey,
+  readAllocation,
+} from '../../actors/objects/scheduling/allocation.ts';
 import { call } from './api-client.ts';
 import type { ApiCall } from './api-client.ts';
 import type { Cluster, UpMember } from './cluster.ts';

@@ -2,12 +2,12 @@
 
 import { equal, ok } from 'node:assert/strict';
 import { isPodReady, isPodTerminating } from '../../actors/kinds/pod/pod-status.ts';
-import { charterOf } from '../../actors/objects/zones/charter.ts';
-import type { CharterDesk } from '../../actors/objects/zones/charter.ts';
-import { withDrained } from '../../actors/peer/resources/skein-evacuations.ts';
+import { charterOf } from '../../actors/objects/federation/charter.ts';
+import type { CharterDesk } from '../../actors/objects/federation/charter.ts';
+import { withDrained } from '../../actors/peer/federation/evacuation-resource.ts';
 import { call } from './api-client.ts';
-import { raiseZones } from './tied-zones.ts';
-import type { TiedZones } from './tied-zones.ts';
+import { raiseZones } from './federated-zones.ts';
+import type { TiedZones } from './federated-zones.ts';
 
 const SHOP = '/apis/apps/v1/namespaces/shop/deployments';
 const labels = { app: 'web' };

@@ -1,14 +1,14 @@
 // Any zone takes writes of a shared namespace: its home does them, and the answer is what the asked zone then shows.
 
 import { deepEqual, equal, match, notEqual } from 'node:assert/strict';
-import { answeredWrite } from '../../actors/api/elsewhere/write-words.ts';
-import type { AnsweredWrite } from '../../actors/api/elsewhere/write-words.ts';
+import { answeredWrite } from '../../actors/api/federation/write-protocol.ts';
+import type { AnsweredWrite } from '../../actors/api/federation/write-protocol.ts';
 import { askZone } from '../../mesh/index.ts';
 import type { Result } from '../../runtime/index.ts';
 import { call } from './api-client.ts';
 import type { ApiAnswer, ApiCall } from './api-client.ts';
-import { raiseZones } from './tied-zones.ts';
-import type { TiedZones } from './tied-zones.ts';
+import { raiseZones } from './federated-zones.ts';
+import type { TiedZones } from './federated-zones.ts';
 
 const SHOP = '/api/v1/namespaces/shop';
 const MAPS = `${SHOP}/configmaps`;

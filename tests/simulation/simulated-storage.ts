@@ -1,7 +1,7 @@
 // A storage driver on every machine of a simulation: it remembers where volumes are mounted, whoever asks for that.
 
-import type { CsiDriver, CsiDrivers } from '../../actors/node/containers/csi/csi-driver.ts';
-import type { BroughtRecord } from '../../actors/node/containers/volumes/brought-volumes.ts';
+import type { CsiDriver, CsiDrivers } from '../../actors/node/storage/csi/csi-driver.ts';
+import type { BroughtRecord } from '../../actors/node/containers/volumes/attached-volumes.ts';
 import type { PodPorts } from '../../actors/peer/peer-ports.ts';
 import { ok } from '../../runtime/index.ts';
 import type { SimulatedPeer } from '../../runtime/index.ts';

@@ -1,12 +1,12 @@
 // One Deployment over two zones: each is lost once, and comes back.
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
-import { ownZone, sharingOf } from '../../actors/objects/zones/charter.ts';
+import { ownZone, sharingOf } from '../../actors/objects/federation/charter.ts';
 import { call } from './api-client.ts';
 import type { ApiCall } from './api-client.ts';
 import type { Cluster } from './cluster.ts';
-import { raiseZones } from './tied-zones.ts';
-import type { TiedZones } from './tied-zones.ts';
+import { raiseZones } from './federated-zones.ts';
+import type { TiedZones } from './federated-zones.ts';
 
 const COPIES = 12;
 const labels = { app: 'web' };

@@ -6,7 +6,7 @@ import type {
   CsiCalls,
   Volume,
   VolumeCapability,
-} from '../../actors/node/containers/csi/messages.generated.ts';
+} from '../../actors/node/storage/csi/messages.generated.ts';
 import { bind, freeLoops, loopFor, unbind } from './driver-mounts.ts';
 import type { DriverStore, DriverVolume } from './driver-store.ts';
 

@@ -4,10 +4,10 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { Server, ServerCredentials, status } from '@grpc/grpc-js';
 import type { sendUnaryData, ServerUnaryCall } from '@grpc/grpc-js';
-import { STORAGE_DRIVER } from '../../actors/node/containers/csi/csi-directory.ts';
-import { decodeCsi, encodeCsi } from '../../actors/node/containers/csi/csi-socket.ts';
-import { CSI_CALLS } from '../../actors/node/containers/csi/messages.generated.ts';
-import type { CsiCalls } from '../../actors/node/containers/csi/messages.generated.ts';
+import { STORAGE_DRIVER } from '../../actors/node/storage/csi/csi-directory.ts';
+import { decodeCsi, encodeCsi } from '../../actors/node/storage/csi/csi-socket.ts';
+import { CSI_CALLS } from '../../actors/node/storage/csi/messages.generated.ts';
+import type { CsiCalls } from '../../actors/node/storage/csi/messages.generated.ts';
 import {
   decodeMessage,
   encodeMessage,

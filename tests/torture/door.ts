@@ -1,13 +1,13 @@
 // One peer's API as clients use it: texts, and of each request what is known of its outcome.
 
-import type { Client } from '../../cli/client.ts';
-import { createClient } from '../../cli/client.ts';
+import type { Client } from '../../cli/client/client.ts';
+import { createClient } from '../../cli/client/client.ts';
 import type { PeerStatus } from '../../cli/commands/status.ts';
 import { STATUS_PATH } from '../../cli/commands/status.ts';
-import { CommandFailure } from '../../cli/failure.ts';
-import type { PeerAccess } from '../../cli/kubeconfig.ts';
-import type { ApiList, ApiObject } from '../../cli/watch.ts';
-import { HANG_MS } from '../patience.ts';
+import { CommandFailure } from '../../cli/shell/failure.ts';
+import type { PeerAccess } from '../../cli/kubeconfig/kubeconfig.ts';
+import type { ApiList, ApiObject } from '../../cli/client/watch.ts';
+import { HANG_MS } from '../timeouts.ts';
 
 /** A client that hears nothing for so long goes on without knowing. */
 const patienceMs = 3_000;

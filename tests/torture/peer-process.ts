@@ -9,7 +9,7 @@ import { once } from 'node:events';
 import { closeSync, openSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { abortWithin } from '../../runtime/index.ts';
-import { HANG_MS } from '../patience.ts';
+import { HANG_MS } from '../timeouts.ts';
 import type { PeerOrder, PeerReady } from './torture-peer.ts';
 
 const program = fileURLToPath(new URL('./torture-peer.js', import.meta.url));

@@ -3,7 +3,7 @@
 import { performance } from 'node:perf_hooks';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createSeededRandom } from '../../runtime/index.ts';
-import { HANG_MS } from '../patience.ts';
+import { HANG_MS } from '../timeouts.ts';
 import { startClients } from './clients.ts';
 import type { Counts, Seen } from './clients.ts';
 import { judge } from './judge.ts';

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { abortWithin, createSystemRandom } from '../../runtime/index.ts';
-import { HANG_MS } from '../patience.ts';
+import { HANG_MS } from '../timeouts.ts';
 import { tortureContainers } from './containers/run.ts';
 import { blowKinds } from './plan.ts';
 import type { BlowKind } from './plan.ts';

@@ -2,7 +2,7 @@
 
 import type { ChildProcess } from 'node:child_process';
 import { spawn, spawnSync } from 'node:child_process';
-import { HANG_MS } from '../patience.ts';
+import { HANG_MS } from '../timeouts.ts';
 
 const unshare = 'unshare';
 const insideVariable = 'SKEIN_TORTURE_INSIDE';

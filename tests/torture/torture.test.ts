@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { HANG_MS } from '../patience.ts';
+import { HANG_MS } from '../timeouts.ts';
 import { skipBecause } from '../skip-because.ts';
 import { sandboxTrouble } from './sandbox.ts';
 

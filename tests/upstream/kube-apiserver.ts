@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { endProcesses, startMember, untilHealthy, url } from '../conformance/etcd/etcd-member.ts';
 import type { Ask, Question, Reply } from '../conformance/kubernetes/question.ts';
-import { HANG_MS } from '../patience.ts';
+import { HANG_MS } from '../timeouts.ts';
 import { somePorts } from '../some-ports.ts';
 import { buildEtcd, buildKubernetes, etcdProgram, kubernetesProgram } from './built-programs.ts';
 

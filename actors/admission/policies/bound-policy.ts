@@ -1,6 +1,6 @@
 // Policies with the bindings that put them into force, compiled once, and the parameters that a request meets.
 
-import type { Compiled } from '../../expressions/expression.ts';
+import type { Compiled } from '../../cel/expression.ts';
 import type {
   BindingSpec,
   MutatingPolicySpec,
@@ -13,7 +13,7 @@ import {
   withVariables,
 } from '../../kinds/admissionregistration/admission-scope.ts';
 import type { AdmissionScope } from '../../kinds/admissionregistration/admission-scope.ts';
-import type { NamedExpressions } from '../../expressions/named-expressions.ts';
+import type { NamedExpressions } from '../../cel/named-expressions.ts';
 import type { KubernetesObject } from '../../kinds/kinds.ts';
 import type { ServedKind } from '../../kinds/served-kinds.ts';
 import { matchesLabels, selectorOf } from '../../kinds/values/label-selectors.ts';

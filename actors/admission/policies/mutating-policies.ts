@@ -1,11 +1,11 @@
 // Changes an object by the policies that may do so.
 
-import { BuiltObject } from '../../expressions/built-object.ts';
-import { Budget } from '../../expressions/budget.ts';
-import { jsonOf } from '../../expressions/json-of.ts';
-import { checkObjectNames } from '../../expressions/library/mutations.ts';
-import { List } from '../../expressions/values.ts';
-import type { Value } from '../../expressions/values.ts';
+import { BuiltObject } from '../../cel/built-object.ts';
+import { Budget } from '../../cel/budget.ts';
+import { jsonOf } from '../../cel/json-of.ts';
+import { checkObjectNames } from '../../cel/library/mutations.ts';
+import { List } from '../../cel/values.ts';
+import type { Value } from '../../cel/values.ts';
 import type { Mutation } from '../../kinds/admissionregistration/admission-kinds.ts';
 import { PATCH_TYPES } from '../../kinds/admissionregistration/policy-validation.ts';
 import type { KubernetesObject } from '../../kinds/kinds.ts';
@@ -15,7 +15,7 @@ import type { ChangeRules } from '../change-rules.ts';
 import { evaluated, POLICY_COST_LIMIT, valuesOf } from '../expression-run.ts';
 import { judgeConditions } from '../match-conditions.ts';
 import type { Mutator } from '../mutation-rounds.ts';
-import { convertedBack, convertedRequest, shown, taken } from '../shown-object.ts';
+import { convertedBack, convertedRequest, shown, taken } from '../presented-object.ts';
 import { meetings } from './bound-policy.ts';
 import type { BoundMutation, Meeting } from './bound-policy.ts';
 import type { PolicyPorts } from './validating-policies.ts';

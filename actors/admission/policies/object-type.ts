@@ -1,6 +1,6 @@
 // The type that objects of a kind have in expressions, from the kind's schema.
 
-import { typeOfSchema } from '../../expressions/schema-type.ts';
+import { typeOfSchema } from '../../cel/schema-type.ts';
 import {
   BOOL,
   BYTES,
@@ -11,8 +11,8 @@ import {
   mapOf,
   STRING,
   TIMESTAMP,
-} from '../../expressions/value-type.ts';
-import type { ObjectField, ValueType } from '../../expressions/value-type.ts';
+} from '../../cel/value-type.ts';
+import type { ObjectField, ValueType } from '../../cel/value-type.ts';
 import type { ServedKind } from '../../kinds/served-kinds.ts';
 import { schemaFields } from '../../kinds/schema/schema.ts';
 

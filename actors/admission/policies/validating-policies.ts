@@ -1,6 +1,6 @@
 // Judges a request by the policies that may refuse it.
 
-import { Budget } from '../../expressions/budget.ts';
+import { Budget } from '../../cel/budget.ts';
 import type { Validation } from '../../kinds/admissionregistration/admission-kinds.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import { forbidden, isRefusal } from '../admission-request.ts';
@@ -8,7 +8,7 @@ import type { AdmissionRequest, Refusal } from '../admission-request.ts';
 import { evaluated, POLICY_COST_LIMIT, valuesOf } from '../expression-run.ts';
 import type { ExpressionPorts } from '../expression-run.ts';
 import { judgeConditions } from '../match-conditions.ts';
-import { convertedRequest } from '../shown-object.ts';
+import { convertedRequest } from '../presented-object.ts';
 import { meetings } from './bound-policy.ts';
 import type { BoundValidation, Meeting } from './bound-policy.ts';
 

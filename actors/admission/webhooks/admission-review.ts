@@ -3,7 +3,7 @@
 import type { ServedKind } from '../../kinds/served-kinds.ts';
 import { described } from '../admission-request.ts';
 import type { AdmissionRequest, Refusal } from '../admission-request.ts';
-import { shown } from '../shown-object.ts';
+import { shown } from '../presented-object.ts';
 
 const GROUP = 'admission.k8s.io';
 const KIND = 'AdmissionReview';

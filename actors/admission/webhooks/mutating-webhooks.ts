@@ -6,7 +6,7 @@ import { internalError, isRefusal } from '../admission-request.ts';
 import type { Refusal } from '../admission-request.ts';
 import type { ChangeRules } from '../change-rules.ts';
 import type { Mutator } from '../mutation-rounds.ts';
-import { convertedBack, shown, taken } from '../shown-object.ts';
+import { convertedBack, shown, taken } from '../presented-object.ts';
 import { askHook, concernOf } from './webhook.ts';
 import type { Concern, Hook, WebhookPorts } from './webhook.ts';
 

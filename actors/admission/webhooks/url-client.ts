@@ -5,9 +5,9 @@ import { request as requestSecure } from 'node:https';
 import type { TLSSocket } from 'node:tls';
 import { asSkeinError, failed, ok, SkeinError, trusting } from '../../../runtime/index.ts';
 import type { Clock, Result } from '../../../runtime/index.ts';
-import { serverAt, watchCertificate } from '../../objects/services/certificate-life.ts';
-import type { SawCertificate } from '../../objects/services/certificate-life.ts';
-import type { ServiceAnswer } from '../../objects/services/service-client.ts';
+import { serverAt, watchCertificate } from '../../objects/routing/services/certificate-validity.ts';
+import type { SawCertificate } from '../../objects/routing/services/certificate-validity.ts';
+import type { ServiceAnswer } from '../../objects/routing/services/service-client.ts';
 
 export interface UrlQuestion {
   readonly url: URL;

@@ -3,8 +3,8 @@
 import { failed, SkeinError } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
 import type { WebhookClientConfig } from '../../kinds/admissionregistration/admission-kinds.ts';
-import { serviceHost } from '../../objects/services/service-client.ts';
-import type { AskService, ServiceAnswer } from '../../objects/services/service-client.ts';
+import { serviceHost } from '../../objects/routing/services/service-client.ts';
+import type { AskService, ServiceAnswer } from '../../objects/routing/services/service-client.ts';
 import type { AskUrl } from './url-client.ts';
 
 /** The longest answer of a webhook. */

@@ -1,7 +1,11 @@
 // Checks that a token's ServiceAccount, and the pod or node it is bound to, still exist.
 
-import { ACCOUNT_ISSUER, ACCOUNT_PREFIX, PRIVATE_CLAIMS } from '../../objects/account-claims.ts';
-import type { AccountClaims, ClaimedObject } from '../../objects/account-claims.ts';
+import {
+  ACCOUNT_ISSUER,
+  ACCOUNT_PREFIX,
+  PRIVATE_CLAIMS,
+} from '../../objects/pki/account-claims.ts';
+import type { AccountClaims, ClaimedObject } from '../../objects/pki/account-claims.ts';
 import type { KubernetesObject } from '../../kinds/kinds.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import type { ReviewedUser } from '../authentication.ts';

@@ -2,8 +2,8 @@
 
 import type { Pod, ServiceAccount } from 'kubernetes-types/core/v1.d.ts';
 import { randomUuid } from '../../../runtime/index.ts';
-import { ACCOUNT_ISSUER, accountClaims } from '../../objects/account-claims.ts';
-import type { ClaimedObject, TokenTerms } from '../../objects/account-claims.ts';
+import { ACCOUNT_ISSUER, accountClaims } from '../../objects/pki/account-claims.ts';
+import type { ClaimedObject, TokenTerms } from '../../objects/pki/account-claims.ts';
 import { timestamp } from '../../kinds/meta/meta.ts';
 import { bearerIn } from '../authentication.ts';
 import type { Exchange } from '../exchange.ts';
@@ -15,7 +15,7 @@ import type { JsonObject } from '../request/json-object.ts';
 import { decodeObject } from '../request/body.ts';
 import { objectAt, stringAt, stringsAt } from '../reviews/review-fields.ts';
 import { badRequest, conflict, forbidden, fromSkeinError, invalid, notFound } from '../status.ts';
-import { askAbout } from '../writes/asking.ts';
+import { askAbout } from '../writes/admission-step.ts';
 import { catchUp } from '../writes/commit.ts';
 import { checkDuplicateFields } from '../writes/strict-fields.ts';
 

@@ -1,6 +1,6 @@
 // Finds the user of a bearer token: one of the cluster's own tokens, or one of a ServiceAccount that still exists.
 
-import { ACCOUNT_ISSUER } from '../../objects/account-claims.ts';
+import { ACCOUNT_ISSUER } from '../../objects/pki/account-claims.ts';
 import type { TokenReview } from '../authentication.ts';
 import type { GatewayOptions } from '../options.ts';
 import { userOfClaims } from './account-review.ts';

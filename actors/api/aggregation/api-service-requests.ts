@@ -3,7 +3,7 @@
 import type { APIService } from '../../kinds/apiregistration/api-service-fields.ts';
 import type { Exchange } from '../exchange.ts';
 import { answerObject, namesOf, presentationOf } from '../exchange.ts';
-import type { PresentCatalog } from '../discovery/present-catalog.ts';
+import type { PresentCatalog } from '../discovery/current-catalog.ts';
 import { localApiServices } from './local-api-services.ts';
 import { selectionOf } from '../reads/selection.ts';
 import { listShape } from '../reads/shapes.ts';

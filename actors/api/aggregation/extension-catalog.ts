@@ -9,8 +9,8 @@ import {
   identityHeaders,
   placeOfServer,
   tlsOfServer,
-} from '../../objects/services/extension-server.ts';
-import type { AskService } from '../../objects/services/service-client.ts';
+} from '../../objects/routing/services/extension-server.ts';
+import type { AskService } from '../../objects/routing/services/service-client.ts';
 import type { GroupVersion, ServedResource } from '../discovery/catalog.ts';
 import type { GatewayOptions } from '../options.ts';
 import type { ExtensionServer, ExtensionServers } from './extension-servers.ts';

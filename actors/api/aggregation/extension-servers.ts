@@ -10,9 +10,9 @@ import {
   identityHeaders,
   placeOfServer,
   tlsOfServer,
-} from '../../objects/services/extension-server.ts';
-import { frontProxySecret } from '../../objects/services/front-proxy.ts';
-import { chooseBackend } from '../../objects/services/service-backend.ts';
+} from '../../objects/routing/services/extension-server.ts';
+import { frontProxySecret } from '../../objects/routing/services/front-proxy.ts';
+import { chooseBackend } from '../../objects/routing/services/service-backend.ts';
 import type { GatewayOptions } from '../options.ts';
 import type { ApiRequest, ProxyTarget, User } from '../request/api-request.ts';
 import type { Route } from '../request/route.ts';

@@ -1,7 +1,7 @@
 // Puts what API servers of users offer into the catalog, each group where its priority says. Pure.
 
 import type { GroupVersion } from '../discovery/catalog.ts';
-import type { PresentCatalog } from '../discovery/present-catalog.ts';
+import type { PresentCatalog } from '../discovery/current-catalog.ts';
 import type { ExtensionEntry } from './extension-catalog.ts';
 import { priorityOf } from './group-priorities.ts';
 

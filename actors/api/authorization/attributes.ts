@@ -2,7 +2,7 @@
 
 import { SKEIN_GROUP } from '../../kinds/skein/placement.ts';
 import { selectedName } from '../../kinds/values/field-selectors.ts';
-import type { Deed } from '../../objects/behalf.ts';
+import type { Deed } from '../../objects/store/write-origin.ts';
 import type { User } from '../request/api-request.ts';
 import type { Route } from '../request/route.ts';
 

@@ -2,7 +2,7 @@
 
 import type { KubernetesObject } from '../../kinds/kinds.ts';
 import { sameValue } from '../../kinds/rules/field-rules.ts';
-import { POD_MONITOR, reachOf, SERVICE_MONITOR } from '../../objects/monitor-reach.ts';
+import { POD_MONITOR, reachOf, SERVICE_MONITOR } from '../../objects/metrics/monitor-scope.ts';
 import type { User } from '../request/api-request.ts';
 import type { Authorizer } from './attributes.ts';
 

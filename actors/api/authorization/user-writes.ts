@@ -2,15 +2,20 @@
 
 import type { Namespace, Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { PodDisruptionBudget } from 'kubernetes-types/policy/v1.d.ts';
-import type { Deed } from '../../objects/behalf.ts';
+import type { Deed } from '../../objects/store/write-origin.ts';
 import type { PartName, Requester } from '../../kinds/kind-definition.ts';
 import { isCustom } from '../../kinds/kinds.ts';
 import type { KindId, KubernetesObject, ObjectTypes } from '../../kinds/kinds.ts';
 import { disruptedAs } from '../../kinds/pod/disruption.ts';
 import { formatObjectKey } from '../../objects/store/object-keys.ts';
 import { isCharge } from '../../objects/pod-admission/quota.ts';
-import type { ProposedObject } from '../../objects/proposed-writes.ts';
-import { boundAs, isBinding, isSameBut, withStatusOf } from '../../objects/proposed-writes.ts';
+import type { ProposedObject } from '../../objects/store/proposed-writes.ts';
+import {
+  boundAs,
+  isBinding,
+  isSameBut,
+  withStatusOf,
+} from '../../objects/store/proposed-writes.ts';
 import { builtInKinds } from '../../kinds/served-kinds.ts';
 import { fieldAt, USUAL_SCALE, withFieldAt } from '../../kinds/scale-paths.ts';
 import type { ServedKind, ServedKinds } from '../../kinds/served-kinds.ts';

@@ -6,7 +6,7 @@ import { isKnown, parseAccept, requireAccepted } from '../request/accept.ts';
 import { methodNotAllowed, noSuchPath } from '../status.ts';
 import { answerIssuer } from '../accounts/issuer-discovery.ts';
 import type { IssuerDiscovery } from '../accounts/issuer-discovery.ts';
-import type { PresentCatalog } from './present-catalog.ts';
+import type { PresentCatalog } from './current-catalog.ts';
 import {
   aggregatedDocument,
   apiVersionsDocument,

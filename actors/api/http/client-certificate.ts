@@ -2,7 +2,7 @@
 
 import { X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
-import { guestUser } from '../elsewhere/guest-user.ts';
+import { guestUser } from '../federation/remote-user.ts';
 import type { User } from '../request/api-request.ts';
 
 /** PEM texts; each may hold several certificates. */

@@ -3,7 +3,7 @@
 import { createGzip } from 'node:zlib';
 import { pipeline } from 'node:stream/promises';
 import { drained, isGone } from './drain.ts';
-import type { SendingRoom } from './sending-room.ts';
+import type { SendingRoom } from './send-budget.ts';
 import type { ServerMessage } from './server-message.ts';
 
 /** Shorter answers are not compressed, as in Kubernetes. Characters count as bytes. */

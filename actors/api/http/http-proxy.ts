@@ -15,7 +15,7 @@ import type { Clock } from '../../../runtime/index.ts';
 import { refusal } from '../request/api-request.ts';
 import type { JsonResponse, ProxyTarget } from '../request/api-request.ts';
 import { badRequest, tooManyRequests, unavailable } from '../status.ts';
-import { secured } from '../../objects/services/service-client.ts';
+import { secured } from '../../objects/routing/services/service-client.ts';
 import { joinConnection } from '../streams/port-forward.ts';
 import { hasLinks, linkRewriting, throughProxy } from './proxied-html.ts';
 import { createServerAgent } from './server-agent.ts';

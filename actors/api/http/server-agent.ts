@@ -4,7 +4,7 @@ import { Agent } from 'node:http';
 import type { ClientRequestArgs } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { asSkeinError } from '../../../runtime/index.ts';
-import { secured } from '../../objects/services/service-client.ts';
+import { secured } from '../../objects/routing/services/service-client.ts';
 import type { ProxyTarget } from '../request/api-request.ts';
 
 /** Such servers close what is idle after 90 s, so that this peer is always first. */

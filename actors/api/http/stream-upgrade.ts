@@ -7,7 +7,7 @@ import type { ServerOptions, WebSocket } from 'ws';
 import { createWebSocketStream, WebSocketServer } from 'ws';
 import type { Clock, Logger } from '../../../runtime/index.ts';
 import { asSkeinError } from '../../../runtime/index.ts';
-import type { Gateway } from '../gateway.ts';
+import type { Gateway } from '../api-server.ts';
 import type { ApiResponse } from '../request/api-request.ts';
 import { refusal } from '../request/api-request.ts';
 import { tooManyRequests } from '../status.ts';
@@ -18,7 +18,7 @@ import type { PodConnection } from '../streams/pod-connection.ts';
 import { forwardPortsChannels } from '../streams/port-forward-channels.ts';
 import { forwardPortsSpdy } from '../streams/port-forward-spdy.ts';
 import { LAST_READ_MS } from '../streams/stream-transport.ts';
-import { tellWebSocket } from '../streams/told-websocket.ts';
+import { tellWebSocket } from '../streams/one-way-websocket.ts';
 import type { HttpProxy } from './http-proxy.ts';
 import type { ReadRequest } from './request-reader.ts';
 

@@ -8,7 +8,7 @@ import { createPace } from '../pace.ts';
 import type { EventSink } from '../request/api-request.ts';
 import { bytesOfEvent } from '../watch/wire.ts';
 import { drained, isGone } from './drain.ts';
-import type { SendingRoom } from './sending-room.ts';
+import type { SendingRoom } from './send-budget.ts';
 
 /** Returns the function that sends a watch's events, once its headers are sent. */
 export type WatchOutbox = (response: ServerResponse) => EventSink;

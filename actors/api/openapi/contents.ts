@@ -2,7 +2,7 @@
 
 import type { GroupVersion } from '../discovery/catalog.ts';
 import type { JsonObject } from '../request/json-object.ts';
-import { broughtSchema } from './brought-schemas.ts';
+import { broughtSchema } from './custom-schemas.ts';
 import type { GroupVersionKind } from './definition-names.ts';
 import { definitionOf, publishedName } from './definition-names.ts';
 import type { Path } from './operations.ts';

@@ -1,11 +1,11 @@
 // Serves /openapi/v2 and /openapi/v3/…: documents are built in small steps when first asked for, and kept.
 
 import type { Clock } from '../../../runtime/index.ts';
-import { createBoundedCache } from '../../kinds/values/bounded-cache.ts';
+import { createBoundedCache } from '../../values/bounded-cache.ts';
 import { hash64 } from '../../kinds/values/stable-hash.ts';
 import type { ExtensionEntry } from '../aggregation/extension-catalog.ts';
 import type { GroupVersion } from '../discovery/catalog.ts';
-import type { PresentCatalog } from '../discovery/present-catalog.ts';
+import type { PresentCatalog } from '../discovery/current-catalog.ts';
 import { groupVersionName } from '../discovery/catalog.ts';
 import { acceptsJson, parseAccept } from '../request/accept.ts';
 import type { ApiRequest, ApiResponse, Headers } from '../request/api-request.ts';

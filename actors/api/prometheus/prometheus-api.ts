@@ -1,27 +1,27 @@
 // Prometheus' API below /prometheus, so that Grafana and promtool ask this peer as if it were one.
 
 import { Readable as Stream } from 'node:stream';
-import { sorted } from '../../series/evaluation/sorting.ts';
-import { labelValue, METRIC_NAME, type Labels } from '../../series/labels.ts';
-import type { LeafSource, MetricDescription, Missing, Steps } from '../../series/leaf.ts';
-import type { Matcher } from '../../series/matchers.ts';
-import { answerQuestion } from '../../series/question.ts';
+import { sorted } from '../../promql/evaluation/sorting.ts';
+import { labelValue, METRIC_NAME, type Labels } from '../../promql/labels.ts';
+import type { LeafSource, MetricDescription, Missing, Steps } from '../../promql/leaf.ts';
+import type { Matcher } from '../../promql/matchers.ts';
+import { answerQuestion } from '../../promql/query.ts';
 import {
   EVALUATION_WORK_LIMIT,
   labelBytes,
   labelWork,
   type QueryBudget,
-} from '../../series/query-budget.ts';
-import { OverloadError, QuestionError } from '../../series/question-error.ts';
-import { parseSelectors } from '../../series/syntax/parser.ts';
+} from '../../promql/query-budget.ts';
+import { OverloadError, QuestionError } from '../../promql/query-error.ts';
+import { parseSelectors } from '../../promql/syntax/parser.ts';
 import type { GatewayOptions } from '../options.ts';
 import { tenantOf } from '../flow/tenant.ts';
 import { createQuerySlots, type TakeSlot } from '../query-slots.ts';
 import type { ApiRequest, ApiResponse, User } from '../request/api-request.ts';
 import { text } from '../request/api-request.ts';
 import { methodNotAllowed, noSuchPath } from '../status.ts';
-import { answerPieces, labelsObject, listPieces } from './answer-text.ts';
-import { budgetedPieces } from './budgeted-pieces.ts';
+import { answerPieces, labelsObject, listPieces } from './result-text.ts';
+import { budgetedPieces } from './budgeted-chunks.ts';
 import { firingAlerts, type FiringAlert } from './firing-alerts.ts';
 import { PROMETHEUS_ROOT } from './prometheus-path.ts';
 import {
@@ -31,7 +31,7 @@ import {
   limitIn,
   stepsIn,
   timeIn,
-} from './question-form.ts';
+} from './query-parameters.ts';
 import { readableSeries, type Readable } from './readable-series.ts';
 
 const API = 'api/v1/';

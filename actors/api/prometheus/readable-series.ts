@@ -5,8 +5,8 @@
 //   series of the peers        `get` on /metrics
 
 import type { ObjectView } from '../../objects/objects.ts';
-import { NAMESPACE_UID } from '../../series/labels.ts';
-import type { Matcher } from '../../series/matchers.ts';
+import { NAMESPACE_UID } from '../../promql/labels.ts';
+import type { Matcher } from '../../promql/matchers.ts';
 import type { Authorizer } from '../authorization/attributes.ts';
 import type { User } from '../request/api-request.ts';
 

@@ -1,6 +1,6 @@
 // Encodes the messages of objects. What a message has no field for is left out.
 
-import { memoized } from '../../kinds/values/bounded-cache.ts';
+import { memoized } from '../../values/bounded-cache.ts';
 import type { JsonObject } from '../request/json-object.ts';
 import type { Backward } from './backward-writer.ts';
 import {

@@ -1,6 +1,6 @@
 // Parses the Accept header: in which encoding, and whether as whole objects, a Table, or metadata only.
 
-import { memoized } from '../../kinds/values/bounded-cache.ts';
+import { memoized } from '../../values/bounded-cache.ts';
 import { messageOfKind, PROTOBUF_TYPE } from '../protobuf/messages.ts';
 import { notAcceptable } from '../status.ts';
 

@@ -2,12 +2,12 @@
 
 import type { PortDialer } from '../streams/port-forward.ts';
 import type { Readable } from 'node:stream';
-import type { ServiceTls } from '../../objects/services/service-client.ts';
+import type { ServiceTls } from '../../objects/routing/services/service-client.ts';
 import { writeYaml, yamlPieces } from '../../../runtime/index.ts';
 import type { Requester } from '../../kinds/kind-definition.ts';
 import { decodeProtobuf } from '../protobuf/decode.ts';
 import type { Status } from '../status.ts';
-import type { Guest } from '../elsewhere/guest-terms.ts';
+import type { Guest } from '../federation/remote-identifiers.ts';
 
 /** An HTTP server in the cluster to which a request is forwarded. */
 export interface ProxyTarget {

@@ -1,6 +1,6 @@
 // Parses the method and path of a request into a route.
 
-import { pathSegmentProblems } from '../../kinds/rules/name-rules.ts';
+import { pathSegmentProblems } from '../../values/name-rules.ts';
 import { badRequest, methodNotAllowed } from '../status.ts';
 
 export type Verb =

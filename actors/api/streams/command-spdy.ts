@@ -6,7 +6,7 @@
 import type { Duplex, Readable } from 'node:stream';
 import { finished } from 'node:stream/promises';
 import type { Clock } from '../../../runtime/index.ts';
-import type { ExecSession } from '../../objects/pod-streams.ts';
+import type { ExecSession } from '../../objects/containers/pod-streams.ts';
 import { parseResize } from './channel-protocol.ts';
 import type { ExecStreams } from './pod-exec.ts';
 import { finalWords } from './pod-exec.ts';

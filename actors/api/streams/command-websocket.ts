@@ -2,11 +2,11 @@
 
 import type { WebSocket } from 'ws';
 import type { Clock } from '../../../runtime/index.ts';
-import type { ExecSession } from '../../objects/pod-streams.ts';
+import type { ExecSession } from '../../objects/containers/pod-streams.ts';
 import type { ChannelProtocol } from './channel-protocol.ts';
 import { CHANNEL, frame, packed, parseFrame } from './channel-protocol.ts';
 import { bytesOf, CLOSE, discard, sendOutput } from './channel-socket.ts';
-import { mayBeHasty, untilSettled } from './hasty-client.ts';
+import { mayBeHasty, untilSettled } from './early-reader.ts';
 import type { ExecStreams } from './pod-exec.ts';
 import { finalWords } from './pod-exec.ts';
 

@@ -3,7 +3,7 @@
 import type { Exchange } from '../exchange.ts';
 import type { JsonObject } from '../request/json-object.ts';
 import { flag } from '../request/parameters.ts';
-import { askAbout } from '../writes/asking.ts';
+import { askAbout } from '../writes/admission-step.ts';
 import { forwardedPorts } from './port-forward.ts';
 
 const KINDS: Readonly<Record<string, string>> = {

@@ -2,7 +2,7 @@
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { SkeinError } from '../../../runtime/index.ts';
-import type { ExecSession } from '../../objects/pod-streams.ts';
+import type { ExecSession } from '../../objects/containers/pod-streams.ts';
 import type { Exchange } from '../exchange.ts';
 import { namesOf } from '../exchange.ts';
 import { readNewest } from '../reads/get.ts';

@@ -2,7 +2,7 @@
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { Result } from '../../../runtime/index.ts';
-import type { AttachOptions, ExecOptions } from '../../objects/pod-streams.ts';
+import type { AttachOptions, ExecOptions } from '../../objects/containers/pod-streams.ts';
 import { flag } from '../request/parameters.ts';
 import type { Status } from '../status.ts';
 import { badRequest } from '../status.ts';

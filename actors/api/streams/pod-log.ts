@@ -1,7 +1,7 @@
 // Parses the options of a pod's log request: the container, the start, and how much.
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
-import type { LogOptions, PodTarget } from '../../objects/pod-streams.ts';
+import type { LogOptions, PodTarget } from '../../objects/containers/pod-streams.ts';
 import { flag, wholeNumber } from '../request/parameters.ts';
 import { badRequest } from '../status.ts';
 

@@ -1,6 +1,6 @@
 // The subresource pods/binding: lets a user's own scheduler assign a pod to a node, within the node's free resources.
 
-import { allocationKey, bindTransaction } from '../../objects/allocation.ts';
+import { allocationKey, bindTransaction } from '../../objects/scheduling/allocation.ts';
 import { timestamp } from '../../kinds/meta/meta.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import type { Exchange } from '../exchange.ts';
@@ -10,7 +10,7 @@ import type { ApiResponse } from '../request/api-request.ts';
 import type { JsonObject } from '../request/json-object.ts';
 import { decodeObject, isObject } from '../request/body.ts';
 import { conflict, invalid, notFound } from '../status.ts';
-import { askAbout } from './asking.ts';
+import { askAbout } from './admission-step.ts';
 import { dryRunOf } from './change.ts';
 import { catchUp, commit, ATTEMPTS_LIMIT } from './commit.ts';
 import { checkDuplicateFields } from './strict-fields.ts';

@@ -2,7 +2,7 @@
 
 import type { Pod, Service } from 'kubernetes-types/core/v1.d.ts';
 import { SkeinError } from '../../../runtime/index.ts';
-import { allocationKey, releaseTransaction } from '../../objects/allocation.ts';
+import { allocationKey, releaseTransaction } from '../../objects/scheduling/allocation.ts';
 import type { GroupVersionKind } from '../../admission/admission-request.ts';
 import type { KubernetesObject } from '../../kinds/kinds.ts';
 import { samenessOf } from '../../kinds/sameness.ts';
@@ -15,8 +15,8 @@ import { namesOf } from '../exchange.ts';
 import { lookUp } from '../reads/get.ts';
 import { isDryRun } from '../request/parameters.ts';
 import { conflict, forbidden, notFound } from '../status.ts';
-import type { Asked, Draft } from './asking.ts';
-import { askingEnd, askOthers, concernsOthers, draft, mayConcernOthers } from './asking.ts';
+import type { Asked, Draft } from './admission-step.ts';
+import { askingEnd, askOthers, concernsOthers, draft, mayConcernOthers } from './admission-step.ts';
 import type { Also } from './commit.ts';
 import { catchUp, commit, ATTEMPTS_LIMIT } from './commit.ts';
 import { namedDefinition } from './definition-writes.ts';

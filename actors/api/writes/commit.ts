@@ -3,12 +3,12 @@
 import type { Transaction } from '../../../consensus/index.ts';
 import type { Result } from '../../../runtime/index.ts';
 import { assert, failed, SkeinError } from '../../../runtime/index.ts';
-import { isConfiguring, underAdmission } from '../../objects/admission-record.ts';
-import type { Deed } from '../../objects/behalf.ts';
+import { isConfiguring, underAdmission } from '../../objects/store/admission-record.ts';
+import type { Deed } from '../../objects/store/write-origin.ts';
 import type { ObjectWrite } from '../../objects/objects.ts';
 import { attributesOf } from '../authorization/attributes.ts';
-import { heldHome } from '../elsewhere/shared-write.ts';
-import { surviveHome } from '../elsewhere/survival.ts';
+import { heldHome } from '../federation/shared-write.ts';
+import { surviveHome } from '../federation/replication-wait.ts';
 import type { Exchange } from '../exchange.ts';
 import { namesOf } from '../exchange.ts';
 import { fromSkeinError, unavailable } from '../status.ts';

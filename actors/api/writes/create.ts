@@ -35,7 +35,7 @@ import {
   draft,
   mayConcernOthers,
   returned,
-} from './asking.ts';
+} from './admission-step.ts';
 import { at, dryRunOf } from './change.ts';
 import type { Also } from './commit.ts';
 import { catchUp, commit, ATTEMPTS_LIMIT, NOTHING_ELSE } from './commit.ts';

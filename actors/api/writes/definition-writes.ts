@@ -10,7 +10,7 @@ import type { KubernetesObject } from '../../kinds/kinds.ts';
 import { isConditionTrue } from '../../kinds/meta/conditions.ts';
 import { timestamp } from '../../kinds/meta/meta.ts';
 import { sameJson } from '../../kinds/values/canonical-json.ts';
-import { admissionRevision, isConfiguring } from '../../objects/admission-record.ts';
+import { admissionRevision, isConfiguring } from '../../objects/store/admission-record.ts';
 import { storeKey, storePrefix } from '../../objects/store/object-keys.ts';
 import { definitionsOfGroup } from '../../objects/definitions.ts';
 import type { Exchange } from '../exchange.ts';

@@ -2,7 +2,7 @@
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { KindId, KubernetesObject } from '../../kinds/kinds.ts';
-import { meantUid, meantVersion } from '../elsewhere/guest-terms.ts';
+import { meantUid, meantVersion } from '../federation/remote-identifiers.ts';
 import { inAskedVersion } from '../conversion.ts';
 import { apiVersionOf } from '../../kinds/kind-table.ts';
 import type { Exchange } from '../exchange.ts';

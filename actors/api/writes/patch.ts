@@ -1,7 +1,7 @@
 // PATCH of an object or of its status.
 
 import { asServed } from '../../kinds/served-kinds.ts';
-import { asGuestSees, inOwnTerms } from '../elsewhere/guest-terms.ts';
+import { asGuestSees, inOwnTerms } from '../federation/remote-identifiers.ts';
 import type { Exchange } from '../exchange.ts';
 import { answerObject } from '../exchange.ts';
 import { isApplyPatch, parsePatch, patchTypesOf } from '../patch/apply-patch.ts';

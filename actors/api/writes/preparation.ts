@@ -19,7 +19,7 @@ import { readObject } from '../../kinds/object-reading.ts';
 import { withDefaultClass } from '../../objects/ingress/ingress-classes.ts';
 import { checkEscalation } from '../authorization/escalation.ts';
 import { refuseForSigner } from '../authorization/signer-rights.ts';
-import { claimWarnings } from '../../objects/zones/claim-zones.ts';
+import { claimWarnings } from '../../objects/federation/claim-zones.ts';
 import type { Exchange } from '../exchange.ts';
 import { addWarnings, namesOf } from '../exchange.ts';
 import type { JsonObject } from '../request/json-object.ts';

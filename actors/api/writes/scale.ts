@@ -12,7 +12,7 @@ import {
   selectorOfLabels,
 } from '../../kinds/values/label-selectors.ts';
 import type { Selector } from '../../kinds/values/label-selectors.ts';
-import { asGuestSees } from '../elsewhere/guest-terms.ts';
+import { asGuestSees } from '../federation/remote-identifiers.ts';
 import type { Exchange } from '../exchange.ts';
 import { answer, namesOf } from '../exchange.ts';
 import { isApplyPatch, parsePatch } from '../patch/apply-patch.ts';

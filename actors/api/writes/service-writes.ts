@@ -3,8 +3,8 @@
 import type { Service, ServiceSpec } from 'kubernetes-types/core/v1.d.ts';
 import { SkeinError } from '../../../runtime/index.ts';
 import type { KubernetesObject } from '../../kinds/kinds.ts';
-import type { AllocationContext } from '../../objects/service-addresses.ts';
-import { allocateAddresses, releaseAddresses } from '../../objects/service-addresses.ts';
+import type { AllocationContext } from '../../objects/routing/service-addresses.ts';
+import { allocateAddresses, releaseAddresses } from '../../objects/routing/service-addresses.ts';
 import type { Exchange } from '../exchange.ts';
 import { StatusError } from '../status.ts';
 import type { Also } from './commit.ts';

@@ -1,7 +1,7 @@
 // PUT of an object, of its status, or of a namespace's finalizers.
 
 import type { KubernetesObject } from '../../kinds/kinds.ts';
-import { inOwnTerms, meantUid, meantVersion } from '../elsewhere/guest-terms.ts';
+import { inOwnTerms, meantUid, meantVersion } from '../federation/remote-identifiers.ts';
 import type { Exchange } from '../exchange.ts';
 import { answerObject, namesOf } from '../exchange.ts';
 import type { ApiResponse } from '../request/api-request.ts';

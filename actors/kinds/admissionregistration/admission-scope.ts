@@ -1,13 +1,13 @@
 // What expressions of webhooks and policies may name, and what they may give.
 
-import { compileExpression } from '../../expressions/expression.ts';
-import type { Compiled } from '../../expressions/expression.ts';
-import { AUTHORIZER_TYPE, RESOURCE_CHECK_TYPE } from '../../expressions/library/authorizer.ts';
-import { KUBERNETES, KUBERNETES_MUTATIONS } from '../../expressions/library/kubernetes.ts';
-import { mutationType } from '../../expressions/library/mutations.ts';
-import { nameExpressions } from '../../expressions/named-expressions.ts';
-import type { NamedExpressions } from '../../expressions/named-expressions.ts';
-import type { Scope } from '../../expressions/scope.ts';
+import { compileExpression } from '../../cel/expression.ts';
+import type { Compiled } from '../../cel/expression.ts';
+import { AUTHORIZER_TYPE, RESOURCE_CHECK_TYPE } from '../../cel/library/authorizer.ts';
+import { KUBERNETES, KUBERNETES_MUTATIONS } from '../../cel/library/kubernetes.ts';
+import { mutationType } from '../../cel/library/mutations.ts';
+import { nameExpressions } from '../../cel/named-expressions.ts';
+import type { NamedExpressions } from '../../cel/named-expressions.ts';
+import type { Scope } from '../../cel/scope.ts';
 import {
   BOOL,
   DYN,
@@ -18,8 +18,8 @@ import {
   STRING,
   TIMESTAMP,
   typeText,
-} from '../../expressions/value-type.ts';
-import type { ValueType } from '../../expressions/value-type.ts';
+} from '../../cel/value-type.ts';
+import type { ValueType } from '../../cel/value-type.ts';
 import type { PolicyVariable } from './admission-kinds.ts';
 
 export interface AdmissionScope {

@@ -3,7 +3,7 @@
 import { duplicate, invalid, notSupported, required, tooMany } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { invalidBecause, oneOf, validateLabelSelector } from '../rules/field-rules.ts';
-import { pathSegmentProblems, qualifiedNameProblems } from '../rules/name-rules.ts';
+import { pathSegmentProblems, qualifiedNameProblems } from '../../values/name-rules.ts';
 import type { AdmissionRule, MatchCondition, MatchResources } from './admission-kinds.ts';
 import { compileAdmission } from './admission-scope.ts';
 import type { AdmissionScope } from './admission-scope.ts';

@@ -3,7 +3,7 @@
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import { SAID_METADATA } from '../kind-definition.ts';
 import type { KindDefinition } from '../kind-definition.ts';
-import { subdomainProblems } from '../rules/name-rules.ts';
+import { subdomainProblems } from '../../values/name-rules.ts';
 import type { MatchResources, PolicySpec } from './admission-kinds.ts';
 import { validateMutatingPolicy, validateValidatingPolicy } from './policy-validation.ts';
 import { admissionNames, setMatchDefaults, setRuleDefaults } from './webhook-configurations.ts';

@@ -10,7 +10,7 @@ import {
   requiredName,
   validateLabelSelector,
 } from '../rules/field-rules.ts';
-import { pathSegmentProblems, subdomainProblems } from '../rules/name-rules.ts';
+import { pathSegmentProblems, subdomainProblems } from '../../values/name-rules.ts';
 import { isSaid } from './admission-kinds.ts';
 import type { ParamRef, PolicyBinding } from './admission-kinds.ts';
 import { validateMatchResources, validateMutatedOperations } from './match-validation.ts';

@@ -7,7 +7,7 @@ import {
   label1035Problems,
   qualifiedNameProblems,
   subdomainProblems,
-} from '../rules/name-rules.ts';
+} from '../../values/name-rules.ts';
 import { isSaid } from './admission-kinds.ts';
 import type {
   AuditAnnotation,
@@ -29,7 +29,7 @@ import {
   validateMutatedOperations,
 } from './match-validation.ts';
 import { REINVOCATION_POLICIES } from './webhook-validation.ts';
-import { isWord } from '../../expressions/field-names.ts';
+import { isWord } from '../../cel/field-names.ts';
 import { firstIndex } from '../values/first-index.ts';
 
 type Errors = readonly FieldError[];

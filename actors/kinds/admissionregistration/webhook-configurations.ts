@@ -3,7 +3,7 @@
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import type { KindDefinition } from '../kind-definition.ts';
 import type { KindNames } from '../kinds.ts';
-import { subdomainProblems } from '../rules/name-rules.ts';
+import { subdomainProblems } from '../../values/name-rules.ts';
 import { ADMISSION_GROUP } from './admission-kinds.ts';
 import type { AdmissionRule, MatchResources, Webhook } from './admission-kinds.ts';
 import { validateWebhooks } from './webhook-validation.ts';

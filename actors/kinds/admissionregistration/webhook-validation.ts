@@ -3,7 +3,7 @@
 import { duplicate, invalid, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { invalidBecause, oneOf, validateLabelSelector } from '../rules/field-rules.ts';
-import { label1035Problems, portProblems, subdomainProblems } from '../rules/name-rules.ts';
+import { label1035Problems, portProblems, subdomainProblems } from '../../values/name-rules.ts';
 import type {
   ServiceReference,
   Webhook,

@@ -3,7 +3,7 @@
 import type { CustomResourceDefinition } from 'kubernetes-types/apiextensions/v1.d.ts';
 import { column, nameColumn } from '../columns.ts';
 import type { KindDefinition } from '../kind-definition.ts';
-import { subdomainProblems } from '../rules/name-rules.ts';
+import { subdomainProblems } from '../../values/name-rules.ts';
 import { definitionErrors } from './definition-validation.ts';
 
 /** Keeps a definition until the objects of its kind are deleted. */

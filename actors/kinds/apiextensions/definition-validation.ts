@@ -13,7 +13,7 @@ import { isConditionTrue } from '../meta/conditions.ts';
 import { forbidden, invalid, notSupported, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { invalidBecause, unchanged } from '../rules/field-rules.ts';
-import { label1035Problems, subdomainProblems } from '../rules/name-rules.ts';
+import { label1035Problems, subdomainProblems } from '../../values/name-rules.ts';
 import { canonicalJson } from '../values/canonical-json.ts';
 import { approvalErrors } from './api-approval.ts';
 import { versionErrors } from './version-validation.ts';

@@ -1,7 +1,7 @@
 // Rules in a schema must compile, and must not cost too much at worst.
 
-import { leastSize, REQUEST_LIMIT, typeOfSchema } from '../../expressions/schema-type.ts';
-import type { Expression } from '../../expressions/expression.ts';
+import { leastSize, REQUEST_LIMIT, typeOfSchema } from '../../cel/schema-type.ts';
+import type { Expression } from '../../cel/expression.ts';
 import { compileRule } from '../custom/compiled-rule.ts';
 import { isResource } from '../custom/structural-schema.ts';
 import { forbidden, invalid } from '../rules/field-errors.ts';

@@ -1,7 +1,7 @@
 // A schema must be structural: each field has one place that says its type, and conditions only add to it. Only then
 // is it known which fields an object has.
 
-import { userPattern } from '../../expressions/user-pattern.ts';
+import { userPattern } from '../../values/user-pattern.ts';
 import type { WrittenSchema } from '../custom/structural-schema.ts';
 import { forbidden, invalid, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';

@@ -11,7 +11,7 @@ import type { WrittenSchema } from '../custom/structural-schema.ts';
 import { duplicate, invalid, required, tooMany } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { invalidBecause } from '../rules/field-rules.ts';
-import { label1035Problems } from '../rules/name-rules.ts';
+import { label1035Problems } from '../../values/name-rules.ts';
 import { schemaProblems } from './schema-check.ts';
 
 type Errors = readonly FieldError[];

@@ -3,7 +3,7 @@
 import { invalid, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { invalidBecause } from '../rules/field-rules.ts';
-import { label1035Problems, portProblems, subdomainProblems } from '../rules/name-rules.ts';
+import { label1035Problems, portProblems, subdomainProblems } from '../../values/name-rules.ts';
 import type { APIService } from './api-service-fields.ts';
 
 type Errors = readonly FieldError[];

@@ -5,7 +5,7 @@ import { SAID_METADATA } from '../kind-definition.ts';
 import type { KindDefinition } from '../kind-definition.ts';
 import { findCondition } from '../meta/conditions.ts';
 import { oneOf } from '../rules/field-rules.ts';
-import { pathSegmentProblems } from '../rules/name-rules.ts';
+import { pathSegmentProblems } from '../../values/name-rules.ts';
 import type { APIService } from './api-service-fields.ts';
 import { validateApiService } from './api-service-validation.ts';
 

@@ -4,7 +4,7 @@ import { required } from '../rules/field-errors.ts';
 import { notNegative, unchanged } from '../rules/field-rules.ts';
 import type { KindDefinition } from '../kind-definition.ts';
 import { controllerOf } from '../meta/meta.ts';
-import { subdomainProblems } from '../rules/name-rules.ts';
+import { subdomainProblems } from '../../values/name-rules.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
 
 export const controllerRevisionKind: KindDefinition<'ControllerRevision'> = {

@@ -2,7 +2,7 @@
 
 import type { DeploymentSpec } from 'kubernetes-types/apps/v1.d.ts';
 import type { KindDefinition } from '../kind-definition.ts';
-import { subdomainProblems } from '../rules/name-rules.ts';
+import { subdomainProblems } from '../../values/name-rules.ts';
 import {
   ageColumn,
   containerColumns,

@@ -1,7 +1,7 @@
 // ReplicaSet: a given number of pods from one template.
 
 import type { KindDefinition } from '../kind-definition.ts';
-import { subdomainProblems } from '../rules/name-rules.ts';
+import { subdomainProblems } from '../../values/name-rules.ts';
 import {
   ageColumn,
   containerColumns,

@@ -4,7 +4,7 @@ import type { StatefulSet, StatefulSetSpec } from 'kubernetes-types/apps/v1.d.ts
 import { invalid } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { notNegative, oneOf, optionalName, unchanged } from '../rules/field-rules.ts';
-import { labelProblems } from '../rules/name-rules.ts';
+import { labelProblems } from '../../values/name-rules.ts';
 import { validateClaimSpec } from '../core/persistent-volume-claim-validation.ts';
 import { isZeroShare, validateShare } from '../pod/share-validation.ts';
 import { notMoreThan, validateCounts } from '../status-counts.ts';

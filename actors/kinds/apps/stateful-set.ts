@@ -3,7 +3,7 @@
 import type { StatefulSet, StatefulSetSpec } from 'kubernetes-types/apps/v1.d.ts';
 import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.d.ts';
 import type { KindDefinition } from '../kind-definition.ts';
-import { labelProblems } from '../rules/name-rules.ts';
+import { labelProblems } from '../../values/name-rules.ts';
 import { ageColumn, containerColumns, column, nameColumn } from '../columns.ts';
 import { persistentVolumeClaimKind } from '../core/persistent-volume-claim.ts';
 import { setPodSpecDefaults } from '../pod/pod-spec-defaults.ts';

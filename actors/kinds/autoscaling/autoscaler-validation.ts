@@ -8,7 +8,7 @@ import type {
 import { invalid, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { oneOf } from '../rules/field-rules.ts';
-import { parseQuantity } from '../values/quantity.ts';
+import { parseQuantity } from '../../values/quantity.ts';
 import { validateCounts } from '../status-counts.ts';
 import { validateMetrics } from './metric-validation.ts';
 import { validateReference } from './reference-validation.ts';

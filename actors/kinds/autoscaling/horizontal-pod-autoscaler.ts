@@ -6,7 +6,7 @@ import type {
   HorizontalPodAutoscaler,
 } from 'kubernetes-types/autoscaling/v2.d.ts';
 import type { KindDefinition } from '../kind-definition.ts';
-import { subdomainProblems } from '../rules/name-rules.ts';
+import { subdomainProblems } from '../../values/name-rules.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import { autoscalerForm } from './autoscaler-form.ts';
 import { metricsText } from './metrics-text.ts';

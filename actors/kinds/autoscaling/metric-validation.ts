@@ -8,8 +8,8 @@ import type {
 import { forbidden, invalid, notSupported, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { invalidBecause, validateLabelSelector } from '../rules/field-rules.ts';
-import { pathSegmentProblems } from '../rules/name-rules.ts';
-import { parseQuantity } from '../values/quantity.ts';
+import { pathSegmentProblems } from '../../values/name-rules.ts';
+import { parseQuantity } from '../../values/quantity.ts';
 import { validateReference } from './reference-validation.ts';
 
 type Errors = readonly FieldError[];

@@ -4,7 +4,7 @@ import type { CrossVersionObjectReference } from 'kubernetes-types/autoscaling/v
 import { invalid } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { requiredName } from '../rules/field-rules.ts';
-import { pathSegmentProblems } from '../rules/name-rules.ts';
+import { pathSegmentProblems } from '../../values/name-rules.ts';
 
 type Errors = readonly FieldError[];
 

@@ -5,7 +5,7 @@ import { invalid, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { notNegative, oneOf } from '../rules/field-rules.ts';
 import type { KindDefinition } from '../kind-definition.ts';
-import { subdomainProblems } from '../rules/name-rules.ts';
+import { subdomainProblems } from '../../values/name-rules.ts';
 import {
   ageColumn,
   containerColumns,
@@ -15,7 +15,7 @@ import {
   selectorText,
   wideColumn,
 } from '../columns.ts';
-import { validateWishes } from './batch-wishes.ts';
+import { validateWishes } from './batch-options.ts';
 import { parseCronSchedule } from './cron-schedule.ts';
 import { timeZoneProblem } from './cron-times.ts';
 import { setJobTemplateDefaults } from './job.ts';

@@ -10,9 +10,9 @@ import {
   optionalName,
   validateLabelSelector,
 } from '../rules/field-rules.ts';
-import { domainPathProblems, labelProblems } from '../rules/name-rules.ts';
+import { domainPathProblems, labelProblems } from '../../values/name-rules.ts';
 import { validatePodTemplate } from '../apps/workload-validation.ts';
-import { validateWishes } from './batch-wishes.ts';
+import { validateWishes } from './batch-options.ts';
 import { validateGeneratedSelector } from './job-selector.ts';
 import { validatePodFailurePolicy } from './pod-failure-policy-validation.ts';
 import { validateSuccessPolicy } from './success-policy-validation.ts';

@@ -3,7 +3,7 @@
 import type { Job, JobSpec } from 'kubernetes-types/batch/v1.d.ts';
 import type { KindDefinition } from '../kind-definition.ts';
 import { parseTimestamp } from '../meta/meta.ts';
-import { subdomainProblems } from '../rules/name-rules.ts';
+import { subdomainProblems } from '../../values/name-rules.ts';
 import {
   ageColumn,
   containerColumns,

@@ -8,7 +8,7 @@ import type {
 import { duplicate, invalid, notSupported, required, tooMany } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { oneOf, requiredName } from '../rules/field-rules.ts';
-import { qualifiedNameProblems } from '../rules/name-rules.ts';
+import { qualifiedNameProblems } from '../../values/name-rules.ts';
 import { firstIndex } from '../values/first-index.ts';
 
 type Errors = readonly FieldError[];

@@ -6,7 +6,7 @@ import type {
 } from 'kubernetes-types/certificates/v1.d.ts';
 import type { KindDefinition } from '../kind-definition.ts';
 import { timestamp } from '../meta/meta.ts';
-import { pathSegmentProblems } from '../rules/name-rules.ts';
+import { pathSegmentProblems } from '../../values/name-rules.ts';
 import { ageColumn, column, formatAge, nameColumn } from '../columns.ts';
 import { validateApproval, validateRequest } from './signing-request-validation.ts';
 

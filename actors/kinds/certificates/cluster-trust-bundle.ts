@@ -5,7 +5,7 @@ import type { KindDefinition } from '../kind-definition.ts';
 import { invalid, tooLong } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { invalidBecause, unchanged } from '../rules/field-rules.ts';
-import { pathSegmentProblems, subdomainProblems } from '../rules/name-rules.ts';
+import { pathSegmentProblems, subdomainProblems } from '../../values/name-rules.ts';
 import type { ClusterTrustBundle } from './certificate-kinds.ts';
 import { certificateIn, pemBlocks } from './pem-blocks.ts';
 import { validateSignerName } from './signer-rules.ts';

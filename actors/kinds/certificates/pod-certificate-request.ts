@@ -6,7 +6,7 @@ import { SAID_METADATA } from '../kind-definition.ts';
 import { invalid, invalidWithout, required, tooLong } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { requiredName, unchanged } from '../rules/field-rules.ts';
-import { subdomainProblems } from '../rules/name-rules.ts';
+import { subdomainProblems } from '../../values/name-rules.ts';
 import type { PodCertificateRequest } from './certificate-kinds.ts';
 import { answerOf, validateAnswer } from './pod-certificate-answer.ts';
 import { requestedKey } from './requested-key.ts';

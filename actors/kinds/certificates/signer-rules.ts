@@ -4,7 +4,7 @@ import { invalid, required, tooLong } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { invalidBecause } from '../rules/field-rules.ts';
 import { ANNOTATIONS_LIMIT_BYTES } from '../rules/meta-validation.ts';
-import { qualifiedNameProblems, subdomainProblems } from '../rules/name-rules.ts';
+import { qualifiedNameProblems, subdomainProblems } from '../../values/name-rules.ts';
 
 type Errors = readonly FieldError[];
 

@@ -4,7 +4,7 @@ import type { Lease } from 'kubernetes-types/coordination/v1.d.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { atLeast, notNegative } from '../rules/field-rules.ts';
 import type { KindDefinition } from '../kind-definition.ts';
-import { subdomainProblems } from '../rules/name-rules.ts';
+import { subdomainProblems } from '../../values/name-rules.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
 
 export const leaseKind: KindDefinition<'Lease'> = {

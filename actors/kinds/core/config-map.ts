@@ -4,7 +4,7 @@ import type { ConfigMap } from 'kubernetes-types/core/v1.d.ts';
 import { invalid, tooLong } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import type { KindDefinition } from '../kind-definition.ts';
-import { subdomainProblems } from '../rules/name-rules.ts';
+import { subdomainProblems } from '../../values/name-rules.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import {
   DATA_LIMIT_BYTES,

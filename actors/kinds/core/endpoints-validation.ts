@@ -15,13 +15,13 @@ import {
   requiredName,
   saidName,
 } from '../rules/field-rules.ts';
-import { isOldIpAddress, specialIpProblems, IP_PROBLEM } from '../values/ip-addresses.ts';
+import { isOldIpAddress, specialIpProblems, IP_PROBLEM } from '../../values/ip-addresses.ts';
 import {
   labelProblems,
   portProblems,
   qualifiedNameProblems,
   subdomainProblems,
-} from '../rules/name-rules.ts';
+} from '../../values/name-rules.ts';
 
 type Errors = readonly FieldError[];
 

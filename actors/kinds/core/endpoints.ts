@@ -2,7 +2,7 @@
 
 import type { Endpoints, EndpointSubset } from 'kubernetes-types/core/v1.d.ts';
 import type { KindDefinition } from '../kind-definition.ts';
-import { subdomainProblems } from '../rules/name-rules.ts';
+import { subdomainProblems } from '../../values/name-rules.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import { validateEndpoints } from './endpoints-validation.ts';
 

@@ -5,7 +5,7 @@ import { invalid, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { invalidBecause } from '../rules/field-rules.ts';
 import type { OtherForm } from '../kind-definition.ts';
-import { qualifiedNameProblems } from '../rules/name-rules.ts';
+import { qualifiedNameProblems } from '../../values/name-rules.ts';
 
 type Errors = readonly FieldError[];
 

@@ -2,7 +2,7 @@
 
 import type { Event, ObjectReference } from 'kubernetes-types/core/v1.d.ts';
 import type { KindDefinition } from '../kind-definition.ts';
-import { subdomainProblems } from '../rules/name-rules.ts';
+import { subdomainProblems } from '../../values/name-rules.ts';
 import { ageSince, column, wideColumn } from '../columns.ts';
 import { eventForm } from './event-form.ts';
 import { validateEvent } from './event-validation.ts';

@@ -4,8 +4,8 @@ import type { LimitRange, LimitRangeItem } from 'kubernetes-types/core/v1.d.ts';
 import { duplicate, forbidden, invalid, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { invalidBecause } from '../rules/field-rules.ts';
-import { qualifiedNameProblems } from '../rules/name-rules.ts';
-import { parseQuantity } from '../values/quantity.ts';
+import { qualifiedNameProblems } from '../../values/name-rules.ts';
+import { parseQuantity } from '../../values/quantity.ts';
 import { containerResourceProblems, resourceProblems } from './resource-names.ts';
 
 type Errors = readonly FieldError[];

@@ -2,7 +2,7 @@
 
 import type { LimitRangeItem } from 'kubernetes-types/core/v1.d.ts';
 import type { KindDefinition } from '../kind-definition.ts';
-import { subdomainProblems } from '../rules/name-rules.ts';
+import { subdomainProblems } from '../../values/name-rules.ts';
 import { column, nameColumn } from '../columns.ts';
 import { validateLimitRange } from './limit-range-validation.ts';
 

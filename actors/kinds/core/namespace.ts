@@ -2,7 +2,7 @@
 
 import type { KindDefinition } from '../kind-definition.ts';
 import { validateFinalizers } from '../rules/meta-validation.ts';
-import { labelProblems } from '../rules/name-rules.ts';
+import { labelProblems } from '../../values/name-rules.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
 
 /** This label lets selectors match a namespace by its name. */

@@ -3,7 +3,7 @@
 import type { Node } from 'kubernetes-types/core/v1.d.ts';
 import { isConditionTrue } from '../meta/conditions.ts';
 import { otherAmounts } from '../pod/pod-requests.ts';
-import { quantityMillis, quantityUnits } from '../values/quantity.ts';
+import { quantityMillis, quantityUnits } from '../../values/quantity.ts';
 
 /** Whether its Ready condition is True. */
 export const isNodeReady = ({ status }: Readonly<Node>): boolean =>

@@ -1,12 +1,12 @@
 // Validates a Node.
 
 import type { Node, Taint } from 'kubernetes-types/core/v1.d.ts';
-import { CIDR_PROBLEM, parseCidr } from '../values/cidr.ts';
+import { CIDR_PROBLEM, parseCidr } from '../../values/cidr.ts';
 import { duplicate, forbidden, invalid } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { invalidBecause, oneOf, sameValue } from '../rules/field-rules.ts';
-import { labelValueProblems, qualifiedNameProblems } from '../rules/name-rules.ts';
-import { parseQuantity } from '../values/quantity.ts';
+import { labelValueProblems, qualifiedNameProblems } from '../../values/name-rules.ts';
+import { parseQuantity } from '../../values/quantity.ts';
 
 const EFFECTS = ['NoExecute', 'NoSchedule', 'PreferNoSchedule'];
 

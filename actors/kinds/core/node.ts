@@ -5,7 +5,7 @@ import type { KindDefinition } from '../kind-definition.ts';
 import { isNodeReady, nodeAddress, nodeRoles } from './node-status.ts';
 import { findCondition } from '../meta/conditions.ts';
 import type { ObjectTypes } from '../kinds.ts';
-import { subdomainProblems } from '../rules/name-rules.ts';
+import { subdomainProblems } from '../../values/name-rules.ts';
 import { ageColumn, column, nameColumn, wideColumn } from '../columns.ts';
 import { validateNode, validateNodeUpdate } from './node-validation.ts';
 

@@ -14,8 +14,8 @@ import {
   unchanged,
   validateLabelSelector,
 } from '../rules/field-rules.ts';
-import { subdomainProblems } from '../rules/name-rules.ts';
-import { compareQuantities, parseQuantity } from '../values/quantity.ts';
+import { subdomainProblems } from '../../values/name-rules.ts';
+import { compareQuantities, parseQuantity } from '../../values/quantity.ts';
 import { validateAccessModes, validatePositive, VOLUME_MODES } from './volume-rules.ts';
 
 type Errors = readonly FieldError[];

@@ -5,7 +5,7 @@ import type {
   PersistentVolumeClaimSpec,
 } from 'kubernetes-types/core/v1.d.ts';
 import type { KindDefinition } from '../kind-definition.ts';
-import { subdomainProblems } from '../rules/name-rules.ts';
+import { subdomainProblems } from '../../values/name-rules.ts';
 import { ageColumn, column, nameColumn, wideColumn } from '../columns.ts';
 import {
   validatePersistentVolumeClaim,

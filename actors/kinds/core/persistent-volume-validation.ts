@@ -4,7 +4,7 @@ import type { PersistentVolume, PersistentVolumeSpec } from 'kubernetes-types/co
 import { forbidden, notSupported, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { oneOf, optionalName, sameValue, unchanged } from '../rules/field-rules.ts';
-import { subdomainProblems } from '../rules/name-rules.ts';
+import { subdomainProblems } from '../../values/name-rules.ts';
 import { validateNodeSelectorTerms } from '../pod/affinity-validation.ts';
 import { validateSource } from '../pod/volume-source-validation.ts';
 import { validateAccessModes, validatePositive, VOLUME_MODES } from './volume-rules.ts';

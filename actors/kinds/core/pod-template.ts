@@ -2,7 +2,7 @@
 
 import { required } from '../rules/field-errors.ts';
 import type { KindDefinition } from '../kind-definition.ts';
-import { subdomainProblems } from '../rules/name-rules.ts';
+import { subdomainProblems } from '../../values/name-rules.ts';
 import {
   ageColumn,
   column,

@@ -1,6 +1,6 @@
 // The resource names that containers, namespaces and quotas may use, such as `cpu` or `requests.storage`.
 
-import { qualifiedNameProblems } from '../rules/name-rules.ts';
+import { qualifiedNameProblems } from '../../values/name-rules.ts';
 
 type Problems = readonly string[];
 

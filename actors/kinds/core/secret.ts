@@ -2,7 +2,7 @@
 
 import type { KindDefinition } from '../kind-definition.ts';
 import { unchanged } from '../rules/field-rules.ts';
-import { subdomainProblems } from '../rules/name-rules.ts';
+import { subdomainProblems } from '../../values/name-rules.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import { validateSealed } from './config-data.ts';
 import { validateSecret } from './secret-validation.ts';

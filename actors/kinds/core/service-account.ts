@@ -1,7 +1,7 @@
 // ServiceAccount: the identity of the programs in pods.
 
 import type { KindDefinition } from '../kind-definition.ts';
-import { subdomainProblems } from '../rules/name-rules.ts';
+import { subdomainProblems } from '../../values/name-rules.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
 
 export const serviceAccountKind: KindDefinition<'ServiceAccount'> = {

@@ -1,7 +1,7 @@
 // Validates a Service.
 
 import type { Service, ServicePort, ServiceSpec } from 'kubernetes-types/core/v1.d.ts';
-import { CIDR_PROBLEM, parseCidr } from '../values/cidr.ts';
+import { CIDR_PROBLEM, parseCidr } from '../../values/cidr.ts';
 import { duplicate, forbidden, invalid, notSupported, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import {
@@ -18,13 +18,13 @@ import {
   isOldIpAddress,
   specialIpProblems,
   IP_PROBLEM,
-} from '../values/ip-addresses.ts';
+} from '../../values/ip-addresses.ts';
 import {
   labelProblems,
   portProblems,
   qualifiedNameProblems,
   subdomainProblems,
-} from '../rules/name-rules.ts';
+} from '../../values/name-rules.ts';
 
 type Errors = readonly FieldError[];
 

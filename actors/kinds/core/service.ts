@@ -3,7 +3,7 @@
 import type { Service, ServicePort, ServiceSpec } from 'kubernetes-types/core/v1.d.ts';
 import type { KindDefinition } from '../kind-definition.ts';
 import { formatSelector, selectorOfLabels } from '../values/label-selectors.ts';
-import { labelProblems } from '../rules/name-rules.ts';
+import { labelProblems } from '../../values/name-rules.ts';
 import { ageColumn, column, nameColumn, wideColumn } from '../columns.ts';
 import { validateServiceSize } from './service-size.ts';
 import {

@@ -3,7 +3,7 @@
 import { forbidden, invalid, notSupported } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import type { KubernetesObject } from '../kinds.ts';
-import { parseQuantity } from '../values/quantity.ts';
+import { parseQuantity } from '../../values/quantity.ts';
 
 type Errors = readonly FieldError[];
 

@@ -1,10 +1,10 @@
 // One rule of `x-kubernetes-validations`, compiled: its condition and the words for its refusal.
 
 import type { ValidationRule } from 'kubernetes-types/apiextensions/v1.d.ts';
-import { compileExpression } from '../../expressions/expression.ts';
-import type { Compiled, Expression } from '../../expressions/expression.ts';
-import { optionalOf } from '../../expressions/value-type.ts';
-import type { ValueType } from '../../expressions/value-type.ts';
+import { compileExpression } from '../../cel/expression.ts';
+import type { Compiled, Expression } from '../../cel/expression.ts';
+import { optionalOf } from '../../cel/value-type.ts';
+import type { ValueType } from '../../cel/value-type.ts';
 import { findField } from './field-path.ts';
 import type { StructuralSchema } from './structural-schema.ts';
 

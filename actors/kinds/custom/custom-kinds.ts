@@ -8,7 +8,7 @@ import type {
 import type { ObjectSchema, Strategy } from '../kind-definition.ts';
 import { SAID_METADATA } from '../kind-definition.ts';
 import type { CustomKind, KindNames } from '../kinds.ts';
-import { subdomainProblems } from '../rules/name-rules.ts';
+import { subdomainProblems } from '../../values/name-rules.ts';
 import type { ScalePaths } from '../scale-paths.ts';
 import type { ServedKind } from '../served-kinds.ts';
 import { isEstablished } from './accepted-names.ts';

@@ -4,7 +4,7 @@ import type { ObjectMeta } from 'kubernetes-types/meta/v1.d.ts';
 import { invalid, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { validateBareFinalizers, validateMetadata } from '../rules/meta-validation.ts';
-import { label1035Problems, pathSegmentProblems } from '../rules/name-rules.ts';
+import { label1035Problems, pathSegmentProblems } from '../../values/name-rules.ts';
 import { isResource, schemaOfField } from './structural-schema.ts';
 import type { StructuralSchema } from './structural-schema.ts';
 

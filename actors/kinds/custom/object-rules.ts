@@ -1,12 +1,12 @@
 // Runs the rules that users wrote into a schema, on every value that has some.
 
 import type { ValidationRule } from 'kubernetes-types/apiextensions/v1.d.ts';
-import { Budget } from '../../expressions/budget.ts';
-import { BudgetSpentError, ExpressionError } from '../../expressions/expression-error.ts';
-import type { Expression } from '../../expressions/expression.ts';
-import { readJson } from '../../expressions/json-values.ts';
-import { typeOfSchema } from '../../expressions/schema-type.ts';
-import { Optional } from '../../expressions/values.ts';
+import { Budget } from '../../cel/budget.ts';
+import { BudgetSpentError, ExpressionError } from '../../cel/expression-error.ts';
+import type { Expression } from '../../cel/expression.ts';
+import { readJson } from '../../cel/json-values.ts';
+import { typeOfSchema } from '../../cel/schema-type.ts';
+import { Optional } from '../../cel/values.ts';
 import { duplicate, forbidden, invalidWithout, invalid, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { compileRule } from './compiled-rule.ts';

@@ -1,7 +1,7 @@
 // The schema of a user's kind, as its objects are read and judged by it.
 
 import type { ValidationRule } from 'kubernetes-types/apiextensions/v1.d.ts';
-import type { ValueSchema } from '../../expressions/schema-type.ts';
+import type { ValueSchema } from '../../cel/schema-type.ts';
 import { setOwnField } from '../schema/own-field.ts';
 
 /** A schema without its words: descriptions are half of most definitions, and only documents need them. */

@@ -1,7 +1,7 @@
 // The formats that a schema may ask of texts, as Kubernetes reads them.
 
-import { parseCidr } from '../values/cidr.ts';
-import { isIpAddress, isOldIpAddress } from '../values/ip-addresses.ts';
+import { parseCidr } from '../../values/cidr.ts';
+import { isIpAddress, isOldIpAddress } from '../../values/ip-addresses.ts';
 
 const by =
   (pattern: RegExp) =>

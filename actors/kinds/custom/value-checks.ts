@@ -1,8 +1,8 @@
 // Judges values by a schema, with the words of Kubernetes.
 
 import { sameJson } from '../values/canonical-json.ts';
-import { lengthOf } from '../../expressions/characters.ts';
-import { userPattern } from '../../expressions/user-pattern.ts';
+import { lengthOf } from '../../cel/characters.ts';
+import { userPattern } from '../../values/user-pattern.ts';
 import { invalid, notAmong, required, tooLong, tooMany } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { earlierField, earlierItems, isUnchanged } from './earlier-value.ts';

@@ -4,8 +4,12 @@ import type { Endpoint, EndpointSlice } from 'kubernetes-types/discovery/v1.d.ts
 import { duplicate, invalid, required, tooMany } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { invalidBecause, oneOf, optionalName, saidName, unchanged } from '../rules/field-rules.ts';
-import { isIpv4, isIpv6, withoutLeadingZeros } from '../values/ip-addresses.ts';
-import { labelProblems, qualifiedNameProblems, subdomainProblems } from '../rules/name-rules.ts';
+import { isIpv4, isIpv6, withoutLeadingZeros } from '../../values/ip-addresses.ts';
+import {
+  labelProblems,
+  qualifiedNameProblems,
+  subdomainProblems,
+} from '../../values/name-rules.ts';
 
 const ENDPOINTS_LIMIT = 1_000;
 const PORTS_LIMIT = 20_000;

@@ -53,9 +53,9 @@ export const CLUSTER_EFFECTS: EffectTable = {
   'node.v1.Scheduling': { objects: 'nodeSelector tolerations' },
 
   'core.v1.ServiceAccount': { objects: 'automountServiceAccountToken imagePullSecrets secrets' },
-  'certificates.v1.CertificateSigningRequest': { 'zone/admission': 'spec' },
+  'certificates.v1.CertificateSigningRequest': { 'zone/pki': 'spec' },
   'certificates.v1.CertificateSigningRequestSpec': {
-    'zone/admission': 'expirationSeconds groups request signerName usages',
+    'zone/pki': 'expirationSeconds groups request signerName usages',
     clients: 'extra uid username',
   },
   'certificates.v1.ClusterTrustBundle': { 'node/containers': 'spec' },
@@ -108,8 +108,8 @@ export const CLUSTER_EFFECTS: EffectTable = {
   },
   'apiregistration.v1.ServiceReference': { objects: 'name namespace port' },
 
-  'skein.dev/v1.AlertReceiver': { 'zone/alerts': 'spec' },
-  'skein.dev/v1.AlertReceiverSpec': { 'zone/alerts': 'from secret severity to type url' },
+  'skein.dev/v1.AlertReceiver': { 'zone/health': 'spec' },
+  'skein.dev/v1.AlertReceiverSpec': { 'zone/health': 'from secret severity to type url' },
   'skein.dev/v1.Placement': { 'zone/federation': 'spec' },
   'skein.dev/v1.PlacementSpec': {
     'zone/federation': 'atLeast budgetPerHour prefer zones',

@@ -12,18 +12,18 @@ export type Room =
   | 'node/containers'
   | 'node/routing'
   | 'objects'
-  | 'zone/admission'
-  | 'zone/alerts'
+  | 'zone/pki'
+  | 'zone/health'
   | 'zone/batch'
   | 'zone/federation'
-  | 'zone/addressing'
+  | 'zone/routing'
   | 'zone/replication'
   | 'zone/scheduling'
   | 'zone/storage';
 
 /** A field that is checked and stored, and then has no effect. */
 export interface Idle {
-  /** What happens instead, for the warning and for docs/kubernetes.md. */
+  /** What happens instead, for the warning and for docs/reference/kubernetes.md. */
   readonly instead: string;
   /** Values that ask for nothing, such as the default. */
   readonly unless?: readonly unknown[];

@@ -66,6 +66,6 @@ export const NETWORK_EFFECTS: EffectTable = {
   'networking.v1.IPAddress': {
     nobody: { spec: { instead: 'Services have their addresses without it' } },
   },
-  'networking.v1.ServiceCIDR': { 'zone/addressing': 'spec' },
-  'networking.v1.ServiceCIDRSpec': { 'zone/addressing': 'cidrs' },
+  'networking.v1.ServiceCIDR': { 'zone/routing': 'spec' },
+  'networking.v1.ServiceCIDRSpec': { 'zone/routing': 'cidrs' },
 };

@@ -10,7 +10,7 @@ import type {
 import { forbidden, invalid, notSupported, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { invalidBecause, oneOf, requiredName, sameValue } from '../rules/field-rules.ts';
-import { labelProblems, subdomainProblems } from '../rules/name-rules.ts';
+import { labelProblems, subdomainProblems } from '../../values/name-rules.ts';
 import { MANDATORY_SCHEMAS } from './built-in-schemas.ts';
 
 type Errors = readonly FieldError[];

@@ -3,7 +3,7 @@
 import { SAID_METADATA } from '../kind-definition.ts';
 import type { KindDefinition } from '../kind-definition.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
-import { subdomainProblems } from '../rules/name-rules.ts';
+import { subdomainProblems } from '../../values/name-rules.ts';
 import { validateConditionTypes } from './condition-validation.ts';
 import { validateFlowSchema } from './flow-schema-validation.ts';
 

@@ -8,7 +8,7 @@ import type {
 import { SAID_METADATA } from '../kind-definition.ts';
 import type { KindDefinition } from '../kind-definition.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
-import { subdomainProblems } from '../rules/name-rules.ts';
+import { subdomainProblems } from '../../values/name-rules.ts';
 import { validateConditionTypes } from './condition-validation.ts';
 import { validatePriorityLevel } from './priority-level-validation.ts';
 

@@ -13,7 +13,7 @@ import {
   labelProblems,
   pathSegmentProblems,
   subdomainProblems,
-} from '../rules/name-rules.ts';
+} from '../../values/name-rules.ts';
 import { ageColumn, column } from '../columns.ts';
 
 /** The annotation that marks the class of Ingresses that name none. */

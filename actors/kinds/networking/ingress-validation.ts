@@ -10,7 +10,7 @@ import type {
 import { invalid, notSupported, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { invalidBecause, optionalName, requiredName, saidName } from '../rules/field-rules.ts';
-import { isIpAddress, isOldIpAddress, IP_PROBLEM } from '../values/ip-addresses.ts';
+import { isIpAddress, isOldIpAddress, IP_PROBLEM } from '../../values/ip-addresses.ts';
 import {
   labelProblems,
   pathSegmentProblems,
@@ -18,7 +18,7 @@ import {
   portProblems,
   subdomainProblems,
   wildcardSubdomainProblems,
-} from '../rules/name-rules.ts';
+} from '../../values/name-rules.ts';
 
 type Errors = readonly FieldError[];
 

@@ -6,7 +6,7 @@ import type {
   NetworkPolicyPeer,
   NetworkPolicyPort,
 } from 'kubernetes-types/networking/v1.d.ts';
-import { CIDR_PROBLEM, cidrContains, parseCidr } from '../values/cidr.ts';
+import { CIDR_PROBLEM, cidrContains, parseCidr } from '../../values/cidr.ts';
 import { forbidden, invalid, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { oneOf, portNumberOrName, validateLabelSelector } from '../rules/field-rules.ts';

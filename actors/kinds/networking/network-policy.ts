@@ -2,7 +2,7 @@
 
 import type { NetworkPolicy } from 'kubernetes-types/networking/v1.d.ts';
 import type { KindDefinition } from '../kind-definition.ts';
-import { subdomainProblems } from '../rules/name-rules.ts';
+import { subdomainProblems } from '../../values/name-rules.ts';
 import { ageColumn, column, nameColumn, selectorText } from '../columns.ts';
 import { validateNetworkPolicy, validatePolicySize } from './network-policy-validation.ts';
 

@@ -4,7 +4,7 @@ import type { RuntimeClass } from 'kubernetes-types/node/v1.d.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { requiredName, unchanged, validateLabels } from '../rules/field-rules.ts';
 import type { KindDefinition } from '../kind-definition.ts';
-import { labelProblems, subdomainProblems } from '../rules/name-rules.ts';
+import { labelProblems, subdomainProblems } from '../../values/name-rules.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import { validateToleration } from '../pod/pod-spec-validation.ts';
 import { validateAmounts } from '../pod/resource-validation.ts';

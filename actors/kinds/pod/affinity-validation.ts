@@ -15,7 +15,11 @@ import {
   validateLabelSelector,
   validateValues,
 } from '../rules/field-rules.ts';
-import { labelProblems, qualifiedNameProblems, subdomainProblems } from '../rules/name-rules.ts';
+import {
+  labelProblems,
+  qualifiedNameProblems,
+  subdomainProblems,
+} from '../../values/name-rules.ts';
 
 type Errors = readonly FieldError[];
 

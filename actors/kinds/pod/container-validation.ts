@@ -4,7 +4,7 @@ import type { Container, ContainerPort, PodSpec } from 'kubernetes-types/core/v1
 import { duplicate, forbidden, invalid, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { invalidBecause, oneOf, optionalName, requiredName } from '../rules/field-rules.ts';
-import { labelProblems, portNameProblems, portProblems } from '../rules/name-rules.ts';
+import { labelProblems, portNameProblems, portProblems } from '../../values/name-rules.ts';
 import { validateDevices, validateMounts, volumesOf } from './mount-validation.ts';
 import type { Volumes } from './mount-validation.ts';
 import { validateLifecycle, validateProbes } from './probe-validation.ts';

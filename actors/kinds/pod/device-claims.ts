@@ -4,7 +4,7 @@ import type { Container, Pod, PodSpec } from 'kubernetes-types/core/v1.d.ts';
 import { duplicate, invalid, notFound, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { optionalName, requiredName, saidName } from '../rules/field-rules.ts';
-import { labelProblems, subdomainProblems } from '../rules/name-rules.ts';
+import { labelProblems, subdomainProblems } from '../../values/name-rules.ts';
 import { firstIndex } from '../values/first-index.ts';
 
 /** An entry of a pod's spec.resourceClaims; the published declarations are older. */

@@ -4,7 +4,7 @@ import type { PodSpec } from 'kubernetes-types/core/v1.d.ts';
 import { invalid, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { oneOf } from '../rules/field-rules.ts';
-import { isOldIpAddress, IP_PROBLEM } from '../values/ip-addresses.ts';
+import { isOldIpAddress, IP_PROBLEM } from '../../values/ip-addresses.ts';
 
 type Errors = readonly FieldError[];
 

@@ -1,7 +1,7 @@
 // What a pod requests from its node: the most that it needs at any moment of its life.
 
 import type { Pod, PodSpec, ResourceRequirements } from 'kubernetes-types/core/v1.d.ts';
-import { quantityMillis, quantityUnits } from '../values/quantity.ts';
+import { quantityMillis, quantityUnits } from '../../values/quantity.ts';
 import { hostPortsOf } from './host-ports.ts';
 
 /** The resources of its node that one pod holds. */

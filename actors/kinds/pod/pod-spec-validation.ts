@@ -20,13 +20,13 @@ import {
   validateLabelSelector,
   within,
 } from '../rules/field-rules.ts';
-import { isOldIpAddress, IP_PROBLEM } from '../values/ip-addresses.ts';
+import { isOldIpAddress, IP_PROBLEM } from '../../values/ip-addresses.ts';
 import {
   labelProblems,
   labelValueProblems,
   qualifiedNameProblems,
   subdomainProblems,
-} from '../rules/name-rules.ts';
+} from '../../values/name-rules.ts';
 import { validateAffinity } from './affinity-validation.ts';
 import { validateContainers } from './container-validation.ts';
 import { validatePodClaims } from './device-claims.ts';

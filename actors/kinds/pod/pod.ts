@@ -2,7 +2,7 @@
 
 import type { PodSpec } from 'kubernetes-types/core/v1.d.ts';
 import type { KindDefinition } from '../kind-definition.ts';
-import { subdomainProblems } from '../rules/name-rules.ts';
+import { subdomainProblems } from '../../values/name-rules.ts';
 import { qosClassOf } from './pod-status.ts';
 import { validateImages } from './container-validation.ts';
 import { ephemeralContainersPart, refuseEphemeralContainers } from './ephemeral-containers.ts';

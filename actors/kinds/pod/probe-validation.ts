@@ -17,7 +17,7 @@ import {
   oneOf,
   portNumberOrName,
 } from '../rules/field-rules.ts';
-import { portProblems } from '../rules/name-rules.ts';
+import { portProblems } from '../../values/name-rules.ts';
 
 type Errors = readonly FieldError[];
 

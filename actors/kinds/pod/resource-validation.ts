@@ -9,7 +9,7 @@ import {
   parseQuantity,
   quantityMillis,
   quantityUnits,
-} from '../values/quantity.ts';
+} from '../../values/quantity.ts';
 import { containerResourceProblems, isShareable, isWholeNumber } from '../core/resource-names.ts';
 import { containerRequests, podLevelResources } from './pod-requests.ts';
 

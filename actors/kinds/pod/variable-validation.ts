@@ -10,7 +10,11 @@ import type {
 import { invalid, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { invalidBecause, oneOf, optionalName, requiredName } from '../rules/field-rules.ts';
-import { envNameProblems, qualifiedNameProblems, subdomainProblems } from '../rules/name-rules.ts';
+import {
+  envNameProblems,
+  qualifiedNameProblems,
+  subdomainProblems,
+} from '../../values/name-rules.ts';
 import { keyProblems } from '../core/config-data.ts';
 
 type Errors = readonly FieldError[];

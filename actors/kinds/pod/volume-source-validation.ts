@@ -12,8 +12,8 @@ import type {
 import { invalid, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { invalidBecause, oneOf, optionalName, requiredName, within } from '../rules/field-rules.ts';
-import { labelProblems } from '../rules/name-rules.ts';
-import { parseQuantity } from '../values/quantity.ts';
+import { labelProblems } from '../../values/name-rules.ts';
+import { parseQuantity } from '../../values/quantity.ts';
 import { schemaFields } from '../schema/schema.ts';
 import { validateDescending, validateNoBacksteps } from './path-validation.ts';
 import type { ImageVolumeSource } from './pod-images.ts';

@@ -5,7 +5,7 @@ import { invalid } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { oneOf, validateLabelSelector } from '../rules/field-rules.ts';
 import type { KindDefinition } from '../kind-definition.ts';
-import { subdomainProblems } from '../rules/name-rules.ts';
+import { subdomainProblems } from '../../values/name-rules.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import { validateShare } from '../pod/share-validation.ts';
 import { validateCounts } from '../status-counts.ts';

@@ -2,7 +2,7 @@
 
 import type { RoleRef, Subject } from 'kubernetes-types/rbac/v1.d.ts';
 import type { Column, KindDefinition } from '../kind-definition.ts';
-import { pathSegmentProblems } from '../rules/name-rules.ts';
+import { pathSegmentProblems } from '../../values/name-rules.ts';
 import { ageColumn, column, nameColumn, wideColumn } from '../columns.ts';
 import { validateBinding, validateBindingUpdate } from './role-binding-validation.ts';
 import { RBAC_GROUP } from './role.ts';

@@ -1,7 +1,7 @@
 // Role and ClusterRole: rules that say what may be done. Bindings give them to users.
 
 import type { KindDefinition } from '../kind-definition.ts';
-import { pathSegmentProblems } from '../rules/name-rules.ts';
+import { pathSegmentProblems } from '../../values/name-rules.ts';
 import { column, nameColumn } from '../columns.ts';
 import { validateAggregation, validateRules } from './role-validation.ts';
 

@@ -2,7 +2,7 @@
 
 import { forbidden, invalid, required, tooMany } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
-import { parseQuantity } from '../values/quantity.ts';
+import { parseQuantity } from '../../values/quantity.ts';
 import type { CapacityPolicy, CapacityRange } from './device-kinds.ts';
 import type { Errors } from './device-rules.ts';
 

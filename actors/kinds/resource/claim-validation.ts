@@ -3,7 +3,7 @@
 import { forbidden, invalid, notSupported, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { requiredName } from '../rules/field-rules.ts';
-import { labelProblems, subdomainProblems } from '../rules/name-rules.ts';
+import { labelProblems, subdomainProblems } from '../../values/name-rules.ts';
 import type {
   DeviceConstraint,
   DeviceRequest,

@@ -2,7 +2,7 @@
 
 import type { KindDefinition } from '../kind-definition.ts';
 import { invalidBecause } from '../rules/field-rules.ts';
-import { qualifiedNameProblems, subdomainProblems } from '../rules/name-rules.ts';
+import { qualifiedNameProblems, subdomainProblems } from '../../values/name-rules.ts';
 import { ageColumn, nameColumn } from '../columns.ts';
 import type { DeviceClass } from './device-kinds.ts';
 import type { Errors } from './device-rules.ts';

@@ -15,7 +15,7 @@ import {
   labelValueProblems,
   qualifiedNameProblems,
   subdomainProblems,
-} from '../rules/name-rules.ts';
+} from '../../values/name-rules.ts';
 import { driverNameProblems } from '../storage/driver-name.ts';
 import type {
   DeviceSelector,

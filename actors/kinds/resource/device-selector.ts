@@ -2,13 +2,13 @@
 //
 //   device.driver == "gpu.example.com" && device.capacity["gpu.example.com"].memory.isGreaterThan(quantity("16Gi"))
 
-import { Budget } from '../../expressions/budget.ts';
-import { compileExpression } from '../../expressions/expression.ts';
-import { KUBERNETES_DEVICES } from '../../expressions/library/kubernetes.ts';
-import { QUANTITY } from '../../expressions/library/quantities.ts';
-import { BOOL, objectOf, opaque } from '../../expressions/value-type.ts';
-import type { MapType, ValueType } from '../../expressions/value-type.ts';
-import { createBoundedCache } from '../values/bounded-cache.ts';
+import { Budget } from '../../cel/budget.ts';
+import { compileExpression } from '../../cel/expression.ts';
+import { KUBERNETES_DEVICES } from '../../cel/library/kubernetes.ts';
+import { QUANTITY } from '../../cel/library/quantities.ts';
+import { BOOL, objectOf, opaque } from '../../cel/value-type.ts';
+import type { MapType, ValueType } from '../../cel/value-type.ts';
+import { createBoundedCache } from '../../values/bounded-cache.ts';
 import type { Device } from './device-kinds.ts';
 import { seenDevice } from './seen-device.ts';
 

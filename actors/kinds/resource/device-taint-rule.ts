@@ -5,7 +5,7 @@ import type { KindDefinition } from '../kind-definition.ts';
 import { SAID_METADATA } from '../kind-definition.ts';
 import { duplicate, required } from '../rules/field-errors.ts';
 import { oneOf } from '../rules/field-rules.ts';
-import { subdomainProblems } from '../rules/name-rules.ts';
+import { subdomainProblems } from '../../values/name-rules.ts';
 import type { DeviceTaintRule } from './device-kinds.ts';
 import type { Errors } from './device-rules.ts';
 import {

@@ -2,7 +2,7 @@
 
 import type { KindDefinition } from '../kind-definition.ts';
 import { unchanged, validateLabels } from '../rules/field-rules.ts';
-import { subdomainProblems } from '../rules/name-rules.ts';
+import { subdomainProblems } from '../../values/name-rules.ts';
 import { ageColumn, nameColumn } from '../columns.ts';
 import { setClaimDefaults, validateClaimSpec } from './claim-validation.ts';
 

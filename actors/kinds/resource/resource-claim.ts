@@ -3,7 +3,7 @@
 import { SAID_METADATA } from '../kind-definition.ts';
 import type { KindDefinition } from '../kind-definition.ts';
 import { unchanged } from '../rules/field-rules.ts';
-import { subdomainProblems } from '../rules/name-rules.ts';
+import { subdomainProblems } from '../../values/name-rules.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import { deviceKey, validateClaimStatus } from './claim-status-validation.ts';
 import { setClaimDefaults, validateClaimSpec } from './claim-validation.ts';

@@ -1,7 +1,7 @@
 // ResourceSlice: devices that a driver offers, as a part of a pool.
 
 import type { KindDefinition } from '../kind-definition.ts';
-import { subdomainProblems } from '../rules/name-rules.ts';
+import { subdomainProblems } from '../../values/name-rules.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import { validateSlice, validateSliceUpdate } from './slice-validation.ts';
 

@@ -1,9 +1,9 @@
 // What a device selector sees as `device`: its attributes and capacities, by domain.
 
-import { Amount } from '../../expressions/library/quantities.ts';
-import { Version } from '../../expressions/library/versions.ts';
-import { Entries, MapValue } from '../../expressions/values.ts';
-import type { Value } from '../../expressions/values.ts';
+import { Amount } from '../../cel/library/quantities.ts';
+import { Version } from '../../cel/library/versions.ts';
+import { Entries, MapValue } from '../../cel/values.ts';
+import type { Value } from '../../cel/values.ts';
 import type { Device, DeviceAttribute } from './device-kinds.ts';
 
 /** `example.com/name` is `name` in the domain `example.com`; a name alone belongs to the driver. */

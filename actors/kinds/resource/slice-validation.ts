@@ -3,7 +3,7 @@
 import { forbidden, invalid, required, tooLong } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { atLeast, invalidBecause, notNegative, unchanged } from '../rules/field-rules.ts';
-import { subdomainProblems } from '../rules/name-rules.ts';
+import { subdomainProblems } from '../../values/name-rules.ts';
 import { validateNodeSelectorTerms } from '../pod/affinity-validation.ts';
 import { validateCapacityPolicy } from './capacity-validation.ts';
 import type { Device, DeviceAttribute, DeviceReach, ResourceSlice } from './device-kinds.ts';
@@ -17,7 +17,7 @@ import {
   validateSet,
   validateTaint,
 } from './device-rules.ts';
-import { Version } from '../../expressions/library/versions.ts';
+import { Version } from '../../cel/library/versions.ts';
 
 const DEVICES_LIMIT = 128;
 /** With taints or counters, a device takes more room. */

@@ -8,7 +8,7 @@ import {
   portProblems,
   portNameProblems,
   qualifiedNameProblems,
-} from './name-rules.ts';
+} from '../../values/name-rules.ts';
 
 type Errors = readonly FieldError[];
 

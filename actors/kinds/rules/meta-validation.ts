@@ -4,7 +4,7 @@ import type { ObjectMeta, OwnerReference } from 'kubernetes-types/meta/v1.d.ts';
 import { forbidden, invalid, required, tooLong } from './field-errors.ts';
 import type { FieldError } from './field-errors.ts';
 import { invalidBecause, validateLabels } from './field-rules.ts';
-import { labelProblems, qualifiedNameProblems } from './name-rules.ts';
+import { labelProblems, qualifiedNameProblems } from '../../values/name-rules.ts';
 
 /** The most bytes in the keys and values of all annotations together. */
 export const ANNOTATIONS_LIMIT_BYTES = 256 * 1024;

@@ -3,10 +3,10 @@
 import { required, wrongType, invalid } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { setOwnField } from './own-field.ts';
-import { canonicalAmount, canonicalQuantity, QUANTITY_PROBLEM } from '../values/quantity.ts';
+import { canonicalAmount, canonicalQuantity, QUANTITY_PROBLEM } from '../../values/quantity.ts';
 import { schemaFields } from './schema.ts';
 import type { SchemaField } from './schema.ts';
-import { memoized } from '../values/bounded-cache.ts';
+import { memoized } from '../../values/bounded-cache.ts';
 import { cloneJson } from '../values/canonical-json.ts';
 
 export interface SchemaVerdict {

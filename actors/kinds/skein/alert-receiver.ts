@@ -6,7 +6,7 @@ import { findCondition } from '../meta/conditions.ts';
 import { invalid, invalidWithout, required, tooMany } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { oneOf } from '../rules/field-rules.ts';
-import { subdomainProblems } from '../rules/name-rules.ts';
+import { subdomainProblems } from '../../values/name-rules.ts';
 import type { AlertReceiverSpec, ReceiverType } from './alert-receiver-fields.ts';
 import { SKEIN_GROUP } from './placement.ts';
 

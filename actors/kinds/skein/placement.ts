@@ -7,7 +7,7 @@ import type { KubernetesObject } from '../kinds.ts';
 import { duplicate, forbidden, required, tooMany } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { invalidBecause, notNegative, oneOf, within } from '../rules/field-rules.ts';
-import { labelProblems } from '../rules/name-rules.ts';
+import { labelProblems } from '../../values/name-rules.ts';
 import type { PlacementSpec, PlacementStatus } from './placement-fields.ts';
 import { firstIndex } from '../values/first-index.ts';
 

@@ -5,7 +5,7 @@ import { duplicate, invalid, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { invalidBecause, notNegative, requiredName, sameValue } from '../rules/field-rules.ts';
 import type { KindDefinition } from '../kind-definition.ts';
-import { qualifiedNameProblems, subdomainProblems } from '../rules/name-rules.ts';
+import { qualifiedNameProblems, subdomainProblems } from '../../values/name-rules.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import { driverNameProblems } from './driver-name.ts';
 import { firstIndex } from '../values/first-index.ts';

@@ -5,8 +5,8 @@ import { invalid } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { requiredName, unchanged, validateLabelSelector } from '../rules/field-rules.ts';
 import type { KindDefinition } from '../kind-definition.ts';
-import { subdomainProblems } from '../rules/name-rules.ts';
-import { parseQuantity } from '../values/quantity.ts';
+import { subdomainProblems } from '../../values/name-rules.ts';
+import { parseQuantity } from '../../values/quantity.ts';
 import { column, nameColumn } from '../columns.ts';
 
 export const csiStorageCapacityKind: KindDefinition<'CSIStorageCapacity'> = {

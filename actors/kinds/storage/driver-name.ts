@@ -1,6 +1,6 @@
 // Validates the name of a storage driver: a domain of at most 63 characters, in upper or lower case.
 
-import { subdomainProblems } from '../rules/name-rules.ts';
+import { subdomainProblems } from '../../values/name-rules.ts';
 
 const LENGTH_LIMIT = 63;
 

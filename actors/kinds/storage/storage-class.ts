@@ -6,7 +6,7 @@ import { duplicate, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { invalidBecause, oneOf, requiredName, unchanged } from '../rules/field-rules.ts';
 import type { KindDefinition } from '../kind-definition.ts';
-import { qualifiedNameProblems, subdomainProblems } from '../rules/name-rules.ts';
+import { qualifiedNameProblems, subdomainProblems } from '../../values/name-rules.ts';
 import { ageColumn, column } from '../columns.ts';
 import { validateParameters } from './parameters.ts';
 import { canonicalJson } from '../values/canonical-json.ts';

@@ -6,7 +6,7 @@ import type { FieldError } from '../rules/field-errors.ts';
 import { requiredName, unchanged } from '../rules/field-rules.ts';
 import { SAID_METADATA } from '../kind-definition.ts';
 import type { KindDefinition } from '../kind-definition.ts';
-import { subdomainProblems } from '../rules/name-rules.ts';
+import { subdomainProblems } from '../../values/name-rules.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import { validateInlineVolume } from '../core/persistent-volume-validation.ts';
 import { driverNameProblems } from './driver-name.ts';

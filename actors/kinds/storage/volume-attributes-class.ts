@@ -3,7 +3,7 @@
 import { required } from '../rules/field-errors.ts';
 import { requiredName, unchanged } from '../rules/field-rules.ts';
 import type { KindDefinition } from '../kind-definition.ts';
-import { subdomainProblems } from '../rules/name-rules.ts';
+import { subdomainProblems } from '../../values/name-rules.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import { validateParameters } from './parameters.ts';
 import { provisionerProblems } from './storage-class.ts';

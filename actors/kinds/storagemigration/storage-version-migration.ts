@@ -6,7 +6,7 @@ import { isConditionTrue } from '../meta/conditions.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { required } from '../rules/field-errors.ts';
 import { unchanged } from '../rules/field-rules.ts';
-import { subdomainProblems } from '../rules/name-rules.ts';
+import { subdomainProblems } from '../../values/name-rules.ts';
 import type { StorageVersionMigration } from './migration-fields.ts';
 
 const STATES = ['Succeeded', 'Failed', 'Running'] as const;

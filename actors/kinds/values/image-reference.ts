@@ -1,6 +1,6 @@
 // Parses image names: `registry.example:5000/team/app:1.2@sha256:…`. Pure.
 
-import { memoized } from './bounded-cache.ts';
+import { memoized } from '../../values/bounded-cache.ts';
 
 export interface ImageReference {
   /** `docker.io` when none is given. */

@@ -3,7 +3,7 @@
 import type { LabelSelector } from 'kubernetes-types/meta/v1.d.ts';
 import { failed, ok, SkeinError, unreachable } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
-import { labelValueProblems, qualifiedNameProblems } from '../rules/name-rules.ts';
+import { labelValueProblems, qualifiedNameProblems } from '../../values/name-rules.ts';
 import { listHas } from './first-index.ts';
 
 /** A condition for one label. */

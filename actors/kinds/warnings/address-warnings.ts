@@ -1,9 +1,9 @@
 // Warns of addresses and ranges that are valid but oddly spelled, since other programs may read them otherwise. Pure.
 
 import ipaddr from 'ipaddr.js';
-import type { Address } from '../values/cidr.ts';
-import { firstAddress, formatAddress, parseAddress, parseCidr } from '../values/cidr.ts';
-import { isIpAddress } from '../values/ip-addresses.ts';
+import type { Address } from '../../values/cidr.ts';
+import { firstAddress, formatAddress, parseAddress, parseCidr } from '../../values/cidr.ts';
+import { isIpAddress } from '../../values/ip-addresses.ts';
 import type { Warnings } from './deprecated-names.ts';
 
 const INVALID_SOON = 'will be considered invalid in a future Kubernetes release';

@@ -1,6 +1,6 @@
 // Warns of byte amounts that are not whole: `512m` is half a byte, and 512Mi was probably meant. Pure.
 
-import { formatQuantity, parseQuantity } from '../values/quantity.ts';
+import { formatQuantity, parseQuantity } from '../../values/quantity.ts';
 import type { Warnings } from './deprecated-names.ts';
 
 const ONE = 1_000_000_000n;

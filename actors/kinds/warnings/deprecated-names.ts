@@ -2,7 +2,7 @@
 
 import type { NodeSelectorTerm } from 'kubernetes-types/core/v1.d.ts';
 import type { LabelSelector } from 'kubernetes-types/meta/v1.d.ts';
-import { labelValueProblems } from '../rules/name-rules.ts';
+import { labelValueProblems } from '../../values/name-rules.ts';
 
 const NODE_LABELS: ReadonlyMap<string, string> = new Map([
   ['beta.kubernetes.io/arch', 'deprecated since v1.14; use "kubernetes.io/arch" instead'],

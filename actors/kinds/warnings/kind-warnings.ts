@@ -9,7 +9,7 @@ import type { ObjectMeta } from 'kubernetes-types/meta/v1.d.ts';
 import type { CSIDriverSpec } from 'kubernetes-types/storage/v1.d.ts';
 import type { KindName, ObjectTypes } from '../kinds.ts';
 import { sameValue } from '../rules/field-rules.ts';
-import { labelProblems } from '../rules/name-rules.ts';
+import { labelProblems } from '../../values/name-rules.ts';
 import { addressWarnings } from './address-warnings.ts';
 import { fractionWarnings } from './amount-warnings.ts';
 import { definitionWarnings } from './definition-warnings.ts';

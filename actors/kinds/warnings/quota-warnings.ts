@@ -1,7 +1,7 @@
 // Warns of quotas that allow more to be requested than the limits may add up to. Pure.
 
 import type { ResourceQuota } from 'kubernetes-types/core/v1.d.ts';
-import { formatQuantity, parseQuantity } from '../values/quantity.ts';
+import { formatQuantity, parseQuantity } from '../../values/quantity.ts';
 import type { Warnings } from './deprecated-names.ts';
 
 export function quotaWarnings({ spec }: Readonly<ResourceQuota>): Warnings {

@@ -6,13 +6,13 @@
 
 import { unreachable } from '../../../runtime/index.ts';
 import type { Actor, Result } from '../../../runtime/index.ts';
-import { allocationKey, hasRoom } from '../../objects/allocation.ts';
+import { allocationKey, hasRoom } from '../../objects/scheduling/allocation.ts';
 import { isOnlyKept } from '../../objects/finalizers.ts';
-import { CLUSTER_DOMAIN } from '../../objects/cluster-addresses.ts';
+import { CLUSTER_DOMAIN } from '../../objects/routing/cluster-addresses.ts';
 import type { KindName, Stored } from '../../kinds/kinds.ts';
 import type { ObjectChange } from '../../objects/objects.ts';
-import { runtimeHandlerOf } from '../../objects/runtime-handler.ts';
-import { isPodServed } from '../../objects/service-slices.ts';
+import { runtimeHandlerOf } from '../../objects/containers/runtime-handler.ts';
+import { isPodServed } from '../../objects/routing/service-slices.ts';
 import type { ContainerDriver } from './driver/container-driver.ts';
 import { isMirror, isStaticUid } from '../../kinds/pod/mirror-pod.ts';
 import { isPodTerminal } from '../../kinds/pod/pod-status.ts';
@@ -34,7 +34,7 @@ import type {
   Doing,
 } from './containers-state.ts';
 import { offerRoom, resized, resizePod, resizePromised } from './containers-resizing.ts';
-import { freeRoom, roomFreed } from './containers-room.ts';
+import { freeRoom, roomFreed } from './containers-allocation.ts';
 import {
   mirrorChanged,
   mirrored,
@@ -47,13 +47,13 @@ import { refusalOf } from './pod-admission.ts';
 import { podActor } from './pod/pod-actor.ts';
 import { beginLife } from './pod/pod-adoption.ts';
 import type { FoundPod } from './pod/pod-adoption.ts';
-import { graceMsOf, isRefused, isServing } from './pod/pod-life.ts';
-import type { Ending, PodLife } from './pod/pod-life.ts';
-import { createStartLine } from './pod/start-line.ts';
+import { graceMsOf, isRefused, isServing } from './pod/pod-state.ts';
+import type { Ending, PodLife } from './pod/pod-state.ts';
+import { createStartLine } from './pod/start-queue.ts';
 import { refersTo, startReferences } from './pod/pod-references.ts';
 import { asGiven, askedFor, givenBefore } from './resizing/given-resources.ts';
 import { EVICTED } from './pressure/eviction-message.ts';
-import type { Victim } from './pressure/relief.ts';
+import type { Victim } from './pressure/reclaim.ts';
 import { BATCH_LIMIT } from './status-batch.ts';
 
 const POD_PREFIX = 'pod-';

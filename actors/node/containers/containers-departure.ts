@@ -2,11 +2,11 @@
 
 import { ok } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
-import { allocationKey, releaseTransaction } from '../../objects/allocation.ts';
+import { allocationKey, releaseTransaction } from '../../objects/scheduling/allocation.ts';
 import { isStaticUid } from '../../kinds/pod/mirror-pod.ts';
 import { endPod } from './found-pods.ts';
 import type { FoundPod } from './pod/pod-adoption.ts';
-import { freeRoom } from './containers-room.ts';
+import { freeRoom } from './containers-allocation.ts';
 import { hasEnded, isHere, retryMs, RETRY_LIMIT_MS } from './containers-state.ts';
 import type { ContainersState, Doing } from './containers-state.ts';
 

@@ -3,7 +3,11 @@
 import { randomUuid } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
 import type { PodStatus } from 'kubernetes-types/core/v1.d.ts';
-import { allocationKey, readAllocation, releaseTransaction } from '../../objects/allocation.ts';
+import {
+  allocationKey,
+  readAllocation,
+  releaseTransaction,
+} from '../../objects/scheduling/allocation.ts';
 import { recordEvent } from '../../objects/event-recording.ts';
 import type { ObjectWrite } from '../../objects/objects.ts';
 import type { Stored } from '../../kinds/kinds.ts';
@@ -13,10 +17,10 @@ import type { WildcardListener } from './driver/container-driver.ts';
 import { leaveIfEnded } from './containers-departure.ts';
 import { flushSoon, isHere, retryMs } from './containers-state.ts';
 import type { ContainersState, Doing } from './containers-state.ts';
-import type { PodNews } from './pod/pod-news.ts';
+import type { PodNews } from './pod/event-messages.ts';
 import { derivePodStatus } from './pod-status/pod-status-derivation.ts';
 import { asGiven } from './resizing/given-resources.ts';
-import { withResize } from './resizing/resize-verdict.ts';
+import { withResize } from './resizing/resize-decision.ts';
 import { BATCH_LIMIT, nextBatch } from './status-batch.ts';
 
 export const INSPECT_MS = 30_000;

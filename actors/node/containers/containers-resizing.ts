@@ -4,7 +4,11 @@ import type { Container } from 'kubernetes-types/core/v1.d.ts';
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
-import { allocationKey, readAllocation, resizeTransaction } from '../../objects/allocation.ts';
+import {
+  allocationKey,
+  readAllocation,
+  resizeTransaction,
+} from '../../objects/scheduling/allocation.ts';
 import { addNews } from './containers-reporting.ts';
 import { flushSoon, RETRY_LIMIT_MS } from './containers-state.ts';
 import type { ContainersState, Doing, PodEntry } from './containers-state.ts';
@@ -12,8 +16,8 @@ import type { ContainerDriver } from './driver/container-driver.ts';
 import { podSharesOf, resourcesOf } from './manifest/container-resources.ts';
 import { asGiven, askedFor, needsRestart, resizedContainers } from './resizing/given-resources.ts';
 import type { Given } from './resizing/given-resources.ts';
-import { verdictOn, withResize } from './resizing/resize-verdict.ts';
-import type { Resize } from './resizing/resize-verdict.ts';
+import { verdictOn, withResize } from './resizing/resize-decision.ts';
+import type { Resize } from './resizing/resize-decision.ts';
 
 const RETRY_SOON_MS = 200;
 

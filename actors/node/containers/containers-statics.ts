@@ -6,9 +6,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import { ok } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
-import { allocationKey, mirrorTransaction, releaseTransaction } from '../../objects/allocation.ts';
+import {
+  allocationKey,
+  mirrorTransaction,
+  releaseTransaction,
+} from '../../objects/scheduling/allocation.ts';
 import { isMirror, isStaticUid } from '../../kinds/pod/mirror-pod.ts';
-import type { ObjectTransaction } from '../../objects/allocation.ts';
+import type { ObjectTransaction } from '../../objects/scheduling/allocation.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { endOrphan } from './containers-departure.ts';
 import { flushSoon } from './containers-state.ts';

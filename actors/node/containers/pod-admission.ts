@@ -3,11 +3,11 @@
 // If a scheduler bound the pod, its resources are reserved. If the manifest names the node itself, nobody has checked
 // them yet.
 
-import { lackOfRoom } from '../../objects/allocation.ts';
+import { lackOfRoom } from '../../objects/scheduling/allocation.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { hostPortsOf, isAnyTaken, PORTS_TAKEN } from '../../kinds/pod/host-ports.ts';
 import { podRequests } from '../../kinds/pod/pod-requests.ts';
-import type { Ending } from './pod/pod-life.ts';
+import type { Ending } from './pod/pod-state.ts';
 
 /** Kubernetes' failure reasons, by the message; `Insufficient cpu` is `OutOfcpu`. */
 const REASONS: Readonly<Record<string, string>> = {

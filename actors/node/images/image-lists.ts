@@ -7,7 +7,7 @@ import { asSkeinError, failed, ok, SkeinError } from '../../../runtime/index.ts'
 import type { Result } from '../../../runtime/index.ts';
 import type { ImageStore } from '../../objects/images/image-store.ts';
 import type { LoadedImage } from '../../objects/images/loaded-images.ts';
-import type { KeptBlobs } from './kept-blobs.ts';
+import type { KeptBlobs } from './loaded-blobs.ts';
 
 export const LIST_PROTOCOL = '/skein/image-list/1';
 const LIST_LIMIT_BYTES = 4 << 20;

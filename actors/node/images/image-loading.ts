@@ -3,7 +3,7 @@
 import { asSkeinError, failed, ok, SkeinError } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
 import type { LoadedImage } from '../../objects/images/loaded-images.ts';
-import type { KeptBlobs } from './kept-blobs.ts';
+import type { KeptBlobs } from './loaded-blobs.ts';
 import { MANIFEST_LIMIT_BYTES, partsOf, readManifest } from './manifest.ts';
 import type { Part } from './manifest.ts';
 

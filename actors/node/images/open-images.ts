@@ -15,14 +15,14 @@ import { loadedImage, loadedImages } from '../../objects/images/loaded-images.ts
 import { credentialsIn } from '../../objects/images/registry-secrets.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import type { BlobFiles } from './blob-files.ts';
-import { createBlobArrivals } from './blob-arrivals.ts';
-import { askForBlob } from './blob-talk.ts';
+import { createBlobArrivals } from './blob-downloads.ts';
+import { askForBlob } from './blob-protocol.ts';
 import { LIST_PROTOCOL, listImages, tellImages } from './image-lists.ts';
 import type { ImageList } from './image-lists.ts';
-import { blobOrder, keepersOf } from './blob-order.ts';
-import type { KeptBlobs } from './kept-blobs.ts';
-import type { OpenImageDoor } from './image-door.ts';
-import { openPullDesk } from './pull-desk.ts';
+import { blobOrder, keepersOf } from './blob-sources.ts';
+import type { KeptBlobs } from './loaded-blobs.ts';
+import type { OpenImageDoor } from './image-server.ts';
+import { openPullDesk } from './pull-server.ts';
 import type { Registries } from './registry.ts';
 import { createSharedImages } from './shared-images.ts';
 

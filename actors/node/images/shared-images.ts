@@ -23,7 +23,7 @@ import type {
   RegistryCredentials,
 } from '../../objects/images/image-store.ts';
 import type { LoadedImage } from '../../objects/images/loaded-images.ts';
-import type { PullDesk } from './pull-desk.ts';
+import type { PullDesk } from './pull-server.ts';
 import type { Registries, RegistryPlace } from './registry.ts';
 
 /** The engine may reach a registry that this peer does not: by a proxy or mirrors of its own. */

@@ -9,7 +9,7 @@ import type { Actor, Context, Result } from '../../../runtime/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import type { PackReport } from './archive-tasks.ts';
-import { keepersOf } from './event-keepers.ts';
+import { keepersOf } from './event-holders.ts';
 import type { LogArchive } from './log-archive.ts';
 import { recordOfEvents, recordOfPod } from './pod-record.ts';
 

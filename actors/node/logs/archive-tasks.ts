@@ -1,8 +1,8 @@
 // What a peer has its archivist do. Pure.
 
-import type { LiveLog } from './archive-places.ts';
+import type { LiveLog } from './archive-paths.ts';
 import type { NamespaceBytes } from './budget.ts';
-import type { LogQuestion } from './log-question.ts';
+import type { LogQuestion } from './peer-query.ts';
 
 /** Answered with lines, newest first, and an AnswerEnd. */
 export interface SearchTask {

@@ -14,20 +14,20 @@ import {
 import { join } from 'node:path';
 import type { Logger } from '../../../runtime/index.ts';
 import { criTime, formatCriLine } from '../../objects/logs/cri-log.ts';
-import { countInbox } from '../../objects/logs/inbox-room.ts';
+import { countInbox } from '../../objects/logs/inbox-space.ts';
 import { isLossNote, letGoTo } from '../../objects/logs/log-inbox.ts';
 import type { LogInbox } from '../../objects/logs/log-inbox.ts';
 import { moveAside } from '../../objects/logs/rotated-files.ts';
-import { archivePlaces, copiesIn, EVENTS_CONTAINER } from './archive-places.ts';
-import type { LiveLog } from './archive-places.ts';
+import { archivePlaces, copiesIn, EVENTS_CONTAINER } from './archive-paths.ts';
+import type { LiveLog } from './archive-paths.ts';
 import type { PackReport, ShrinkReport } from './archive-tasks.ts';
-import { allCopies } from './archivist/about-copies.ts';
-import { createArchivists } from './archivists.ts';
-import { createDiskHeldCopies } from './copies/disk/disk-held-copies.ts';
-import { createDiskOwnLogs } from './copies/disk/disk-own-logs.ts';
+import { allCopies } from './worker/replica-metadata.ts';
+import { createArchivists } from './log-workers.ts';
+import { createDiskHeldCopies } from './replicas/disk/disk-held-replicas.ts';
+import { createDiskOwnLogs } from './replicas/disk/disk-own-logs.ts';
 import { createLokiTarget } from './exports/loki-target.ts';
 import type { LogArchive } from './log-archive.ts';
-import type { LogQuestion } from './log-question.ts';
+import type { LogQuestion } from './peer-query.ts';
 import { lastingRecord, podRecord } from './pod-record.ts';
 import type { PodRecord } from './pod-record.ts';
 

@@ -1,11 +1,11 @@
 // The port to the logs on this machine's disk: those that outlive their pods, and the search in all of them.
 
-import type { LiveLog } from './archive-places.ts';
+import type { LiveLog } from './archive-paths.ts';
 import type { PackReport } from './archive-tasks.ts';
-import type { HeldCopies } from './copies/held-copies.ts';
-import type { OwnLogs } from './copies/own-logs.ts';
+import type { HeldCopies } from './replicas/held-replicas.ts';
+import type { OwnLogs } from './replicas/own-logs.ts';
 import type { LogTarget } from './exports/log-target.ts';
-import type { LogQuestion } from './log-question.ts';
+import type { LogQuestion } from './peer-query.ts';
 import type { PodRecord } from './pod-record.ts';
 import type { NamespaceBytes } from './budget.ts';
 

@@ -2,12 +2,12 @@
 
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
-import { userPattern } from '../../expressions/user-pattern.ts';
+import { userPattern } from '../../values/user-pattern.ts';
 import { parseLabelSelector } from '../../kinds/values/label-selectors.ts';
-import { patternSize } from '../../expressions/pattern-size.ts';
-import { PATTERN_SIZE_LIMIT, PATTERNS_TOO_LARGE } from '../../series/label-pattern.ts';
+import { patternSize } from '../../values/pattern-size.ts';
+import { PATTERN_SIZE_LIMIT, PATTERNS_TOO_LARGE } from '../../promql/label-pattern.ts';
 import { readLineTime } from './found-line.ts';
-import type { LogQuestion } from './log-question.ts';
+import type { LogQuestion } from './peer-query.ts';
 
 export interface LogQuery {
   /** Without what whoever asks may read. */

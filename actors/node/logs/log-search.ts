@@ -10,14 +10,14 @@ import type { Member, Mesh } from '../../../mesh/index.ts';
 import { SkeinError } from '../../../runtime/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
 import { jsonLines } from '../../objects/logs/json-lines.ts';
-import { copiesFor } from './copies/copies-found.ts';
-import type { HeldCopies } from './copies/held-copies.ts';
+import { copiesFor } from './replicas/replica-lookup.ts';
+import type { HeldCopies } from './replicas/held-replicas.ts';
 import { answerPart, copyHead } from './found-line.ts';
 import type { AnswerEnd, FoundLine } from './found-line.ts';
-import { logQuestion } from './log-question.ts';
-import type { LogQuestion } from './log-question.ts';
-import { mergeAnswers } from './merged-answers.ts';
-import type { MergedAnswers, PeerAnswer } from './merged-answers.ts';
+import { logQuestion } from './peer-query.ts';
+import type { LogQuestion } from './peer-query.ts';
+import { mergeAnswers } from './merged-results.ts';
+import type { MergedAnswers, PeerAnswer } from './merged-results.ts';
 
 const SEARCH_PROTOCOL = '/skein/log-search/1';
 /** For the first lines of all, and again for the rest and the copies. */

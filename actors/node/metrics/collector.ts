@@ -2,8 +2,8 @@
 
 import { createTurns, failed, SkeinError, wait } from '../../../runtime/index.ts';
 import type { Clock, Result } from '../../../runtime/index.ts';
-import { labelsKey } from '../../series/labels.ts';
-import type { Labels } from '../../series/labels.ts';
+import { labelsKey } from '../../promql/labels.ts';
+import type { Labels } from '../../promql/labels.ts';
 import { createDescriptions } from './descriptions.ts';
 import type { Descriptions } from './descriptions.ts';
 import { metricsFindings } from './metrics-findings.ts';

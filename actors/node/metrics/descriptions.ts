@@ -1,7 +1,7 @@
 // What the comments of exporters say of their metrics. Each namespace has its own, since these are its words. Pure.
 
-import { labelValue, NAMESPACE_UID } from '../../series/labels.ts';
-import type { MetricDescription } from '../../series/leaf.ts';
+import { labelValue, NAMESPACE_UID } from '../../promql/labels.ts';
+import type { MetricDescription } from '../../promql/leaf.ts';
 import { readDescriptions } from './scrape/scrape-text.ts';
 import type { SeriesTable } from './store/series-head.ts';
 

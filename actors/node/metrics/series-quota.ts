@@ -5,8 +5,8 @@
 // never displace live ones.
 
 import { fairShare } from '../../kinds/values/fair-share.ts';
-import { labelValue } from '../../series/labels.ts';
-import { NO_VALUE } from '../../series/leaf.ts';
+import { labelValue } from '../../promql/labels.ts';
+import { NO_VALUE } from '../../promql/leaf.ts';
 import { weightOf } from './store/series-head.ts';
 import type { Reading, SeriesHead, SeriesTable } from './store/series-head.ts';
 

@@ -6,15 +6,15 @@
 import type { Store } from '../../../consensus/index.ts';
 import { ok } from '../../../runtime/index.ts';
 import type { Actor, Context, Result } from '../../../runtime/index.ts';
-import { widestRanges } from '../../kinds/values/cidr.ts';
-import { watchAlways } from '../../objects/lasting-watch.ts';
-import { addedRanges, addedRangesKey } from '../../objects/network/added-ranges.ts';
-import { networkOf } from '../../objects/network/zone-network.ts';
-import type { PacketChange, PacketRules } from './packets/packet-rules.ts';
-import { FRONTS } from './policies/policy-part.ts';
+import { widestRanges } from '../../values/cidr.ts';
+import { watchAlways } from '../../objects/store/resumable-watch.ts';
+import { addedRanges, addedRangesKey } from '../../objects/routing/added-ranges.ts';
+import { networkOf } from '../../objects/routing/zone-network.ts';
+import type { PacketChange, PacketRules } from './nftables/ruleset.ts';
+import { FRONTS } from './policies/base-rules.ts';
 import type { OpenServiceRange } from './service-range.ts';
 import type { MachineShell } from './services/machine-shell.ts';
-import { familyOf } from './services/service-places.ts';
+import { familyOf } from './services/frontends.ts';
 
 /** A network of the machine may be in the way, and go later. */
 const RETRY_MS = 30_000;

@@ -4,10 +4,10 @@ import type { Duplex } from 'node:stream';
 import { joinStreams } from '../../../mesh/index.ts';
 import type { Clock, Result } from '../../../runtime/index.ts';
 import { asSkeinError, failed, SkeinError } from '../../../runtime/index.ts';
-import type { PodStreams } from '../../objects/pod-streams.ts';
+import type { PodStreams } from '../../objects/containers/pod-streams.ts';
 import type { Balancer } from './balancer.ts';
-import type { Elsewhere } from './elsewhere/serving-zones.ts';
-import type { PolicyJudge } from './policies/policy-judge.ts';
+import type { Elsewhere } from './federation/serving-zones.ts';
+import type { PolicyJudge } from './policies/policy-evaluator.ts';
 import type { Endpoint, Route } from './route-table.ts';
 
 /** How many endpoints are tried for one connection. */

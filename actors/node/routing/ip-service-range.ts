@@ -5,7 +5,7 @@ import { writeFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
-import { networkInRange, usedText } from '../../objects/network/range-choice.ts';
+import { networkInRange, usedText } from '../../objects/routing/range-choice.ts';
 import { networksInUse } from './networks/machine-networks.ts';
 
 const run = promisify(execFile);

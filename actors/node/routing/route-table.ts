@@ -2,10 +2,10 @@
 //
 //   Service + slices + outlook --routesOf--> its routes --put--> the changed routes, one for each port
 
-import { API_SERVICE } from '../../objects/cluster-addresses.ts';
-import { canonicalAddress, widestRanges } from '../../kinds/values/cidr.ts';
+import { API_SERVICE } from '../../objects/routing/cluster-addresses.ts';
+import { canonicalAddress, widestRanges } from '../../values/cidr.ts';
 import { sourceRangeTexts } from '../../kinds/core/service-size.ts';
-import { specialIpProblems } from '../../kinds/values/ip-addresses.ts';
+import { specialIpProblems } from '../../values/ip-addresses.ts';
 import { sameValue } from '../../kinds/rules/field-rules.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { endpointsHere, nearestEndpoints } from './services/endpoint-choice.ts';

@@ -10,7 +10,7 @@ import { apiVersionOf } from '../../kinds/kind-table.ts';
 import type { KubernetesObject } from '../../kinds/kinds.ts';
 import { asDefined } from '../../kinds/served-kinds.ts';
 import type { ServedKind } from '../../kinds/served-kinds.ts';
-import { createBoundedCache } from '../../kinds/values/bounded-cache.ts';
+import { createBoundedCache } from '../../values/bounded-cache.ts';
 import { readReview, reviewOf } from './conversion-review.ts';
 
 const TIMEOUT_MS = 30_000;

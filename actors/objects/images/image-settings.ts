@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import type { StoreView } from '../../../consensus/index.ts';
-import type { RecordRule } from '../proposed-writes.ts';
+import type { RecordRule } from '../store/proposed-writes.ts';
 
 export const imageSettingsKey = '/skein/images/settings';
 /** The resource of the API through which users change them. */

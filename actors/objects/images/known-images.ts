@@ -7,7 +7,7 @@ import { prefixEnd } from '../../../consensus/index.ts';
 import type { StoreView, Transaction } from '../../../consensus/index.ts';
 import { fullImageName } from '../../kinds/values/image-reference.ts';
 import { podImages } from '../../kinds/pod/pod-images.ts';
-import type { RecordRule } from '../proposed-writes.ts';
+import type { RecordRule } from '../store/proposed-writes.ts';
 import { isDigest } from './engine-content.ts';
 
 const PREFIX = '/skein/images/names/';

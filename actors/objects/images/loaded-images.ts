@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { prefixEnd } from '../../../consensus/index.ts';
 import type { StoreView } from '../../../consensus/index.ts';
 import { fullImageName, parseImageReference } from '../../kinds/values/image-reference.ts';
-import type { RecordRule } from '../proposed-writes.ts';
+import type { RecordRule } from '../store/proposed-writes.ts';
 import { isDigest } from './engine-content.ts';
 
 export const LOADED_PREFIX = '/skein/images/loaded/';

@@ -21,7 +21,7 @@ import { readAnnotations } from './nginx-annotations.ts';
 import type { AnnotatedSettings } from './nginx-annotations.ts';
 import type { Reservations } from './reservations.ts';
 import type { PathChange, RouteSettings } from './route-settings.ts';
-import { HOST_GUARDS } from './unsupported-guards.ts';
+import { HOST_GUARDS } from './unsupported-restrictions.ts';
 
 type View = Pick<ObjectView, 'get' | 'list'>;
 

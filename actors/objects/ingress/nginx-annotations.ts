@@ -1,6 +1,6 @@
 // Reads the annotations of ingress-nginx that most Ingresses have. Pure.
 
-import { formatCidr, parseAddress, parseCidr } from '../../kinds/values/cidr.ts';
+import { formatCidr, parseAddress, parseCidr } from '../../values/cidr.ts';
 import { PATH_LIMIT } from './http-routes.ts';
 import type {
   BackendProtocol,
@@ -8,7 +8,7 @@ import type {
   CrossOrigin,
   RouteSettings,
 } from './route-settings.ts';
-import { NGINX_PREFIX, unsupportedGuards } from './unsupported-guards.ts';
+import { NGINX_PREFIX, unsupportedGuards } from './unsupported-restrictions.ts';
 
 export interface AnnotatedSettings {
   /** For all routes of the Ingress. */

@@ -5,7 +5,7 @@ import { findCondition } from '../../kinds/meta/conditions.ts';
 import type { ObjectView } from '../objects.ts';
 import { ownerKey } from './http-routes.ts';
 import type { RouteOwner, RouteProblem } from './http-routes.ts';
-import { answersAt, INGRESS_CONDITION } from './ingress-standing.ts';
+import { answersAt, INGRESS_CONDITION } from './ingress-readiness.ts';
 
 const MESSAGES = {
   pattern: 'HAProxy rejects one of its regular expressions, so that match gets no requests',

@@ -1,6 +1,6 @@
 // Hosts that an administrator has reserved for one namespace, by an annotation of an IngressClass or GatewayClass. Pure.
 
-import { subdomainProblems } from '../../kinds/rules/name-rules.ts';
+import { subdomainProblems } from '../../values/name-rules.ts';
 import type { ObjectView } from '../objects.ts';
 import { GATEWAY_CONTROLLER, listGateway } from './gateway/gateway-kinds.ts';
 import { INGRESS_CONTROLLER } from './ingress-classes.ts';

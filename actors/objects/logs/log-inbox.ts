@@ -5,7 +5,7 @@
 
 import { copyFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { takeRoom } from './inbox-room.ts';
+import { takeRoom } from './inbox-space.ts';
 import { filesOfLog } from './rotated-files.ts';
 import type { LetGo } from './rotated-files.ts';
 

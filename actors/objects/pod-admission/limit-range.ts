@@ -6,13 +6,13 @@ import type {
   Pod,
   ResourceRequirements,
 } from 'kubernetes-types/core/v1.d.ts';
-import type { Quantity } from '../../kinds/values/quantity.ts';
+import type { Quantity } from '../../values/quantity.ts';
 import {
   addQuantities,
   compareQuantities,
   formatQuantity,
   parseQuantity,
-} from '../../kinds/values/quantity.ts';
+} from '../../values/quantity.ts';
 import type { Admission } from './pod-admission.ts';
 
 type Amounts = Readonly<Record<string, string>>;

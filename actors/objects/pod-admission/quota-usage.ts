@@ -11,8 +11,8 @@ import { kindDefinition } from '../../kinds/kind-table.ts';
 import { isCustom } from '../../kinds/kinds.ts';
 import type { KindId, KubernetesObject } from '../../kinds/kinds.ts';
 import { isSuperseded, qosClassOf } from '../../kinds/pod/pod-status.ts';
-import type { Quantity } from '../../kinds/values/quantity.ts';
-import { addQuantities, parseQuantity } from '../../kinds/values/quantity.ts';
+import type { Quantity } from '../../values/quantity.ts';
+import { addQuantities, parseQuantity } from '../../values/quantity.ts';
 import { podAmounts } from './limit-range.ts';
 
 export type Usage = ReadonlyMap<string, Quantity>;

@@ -11,14 +11,14 @@ import { kindDefinition, kindNames } from '../../kinds/kind-table.ts';
 import { isCustom } from '../../kinds/kinds.ts';
 import type { CustomKind, KindId, KubernetesObject, Stored } from '../../kinds/kinds.ts';
 import type { ObjectView, ObjectWrite } from '../objects.ts';
-import type { ProposedObject } from '../proposed-writes.ts';
-import type { Quantity } from '../../kinds/values/quantity.ts';
+import type { ProposedObject } from '../store/proposed-writes.ts';
+import type { Quantity } from '../../values/quantity.ts';
 import {
   addQuantities,
   compareQuantities,
   formatQuantity,
   parseQuantity,
-} from '../../kinds/values/quantity.ts';
+} from '../../values/quantity.ts';
 import { countName, isScoped, mayUse, usageOf } from './quota-usage.ts';
 
 export interface Creation {

@@ -1,6 +1,6 @@
 // Applies a pod's RuntimeClass: its overhead and the nodes that have it.
 
-import { hasRuntimeClass } from '../runtime-handler.ts';
+import { hasRuntimeClass } from '../containers/runtime-handler.ts';
 import { sameValue } from '../../kinds/rules/field-rules.ts';
 import type { Admission } from './pod-admission.ts';
 

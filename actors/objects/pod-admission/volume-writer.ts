@@ -5,7 +5,7 @@ import type { Stored } from '../../kinds/kinds.ts';
 import { SINGLE_WRITER } from '../../kinds/pod/single-writer.ts';
 import { isReplicated } from '../storage/replicated-volumes.ts';
 import { isForManyNodes } from '../storage/volume-holders.ts';
-import { LOCAL_PROVISIONER, NO_PROVISIONER, storageClassOf } from '../volume-claims.ts';
+import { LOCAL_PROVISIONER, NO_PROVISIONER, storageClassOf } from '../storage/volume-claims.ts';
 import type { Admission, Admitting } from './pod-admission.ts';
 
 /** Whether other machines reach it, too. They have no directories of this one. */

@@ -2,7 +2,7 @@
 
 import type { PersistentVolume, Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { ObjectView } from '../objects.ts';
-import { isBoundTo, isProvisionedHere } from '../volume-claims.ts';
+import { isBoundTo, isProvisionedHere } from './volume-claims.ts';
 import { isReplicated } from './replicated-volumes.ts';
 
 /** Ephemeral volumes do not count: a replacement gets its own. */

@@ -1,7 +1,7 @@
 // Claims whose data was in a directory of a machine that was removed, or replaced under the same name. Pure.
 
 import type { PersistentVolume } from 'kubernetes-types/core/v1.d.ts';
-import { nodeOfLocalVolume } from '../volume-claims.ts';
+import { nodeOfLocalVolume } from './volume-claims.ts';
 
 export interface LocalClaim {
   readonly namespace: string;

@@ -5,7 +5,7 @@ import { findCondition } from '../../kinds/meta/conditions.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { qualifiedName } from '../../kinds/meta/meta.ts';
 import type { ObjectView } from '../objects.ts';
-import { dataSourceOf, PROVISIONED_BY, storageClassOf } from '../volume-claims.ts';
+import { dataSourceOf, PROVISIONED_BY, storageClassOf } from './volume-claims.ts';
 
 export const REPLICATED_CLASS = 'replicated';
 export const REPLICATED_PROVISIONER = 'skein.dev/replicated';

@@ -1,6 +1,6 @@
 // A bounded cache of parsed objects: 200,000 objects take too much memory to keep parsed besides their text.
 
-import { createBoundedCache } from '../../kinds/values/bounded-cache.ts';
+import { createBoundedCache } from '../../values/bounded-cache.ts';
 import type { KindId, Stored } from '../../kinds/kinds.ts';
 
 /** The most parsed objects in the cache. */

@@ -17,9 +17,9 @@ import {
   isConfiguring,
   isUnderAdmission,
   underAdmission,
-} from '../admission-record.ts';
-import { formatBehalf } from '../behalf.ts';
-import type { Behalf } from '../behalf.ts';
+} from './admission-record.ts';
+import { formatBehalf } from './write-origin.ts';
+import type { Behalf } from './write-origin.ts';
 import { encodeObject } from './object-codec.ts';
 import { formatObjectKey, objectKey, storeKey } from './object-keys.ts';
 import { createObjectView } from './object-view.ts';

@@ -7,7 +7,7 @@
 import type { Labels, Selector } from '../../kinds/values/label-selectors.ts';
 import { selectorOf, selectorOfLabels } from '../../kinds/values/label-selectors.ts';
 import type { KindId, KubernetesObject, ObjectKey, Stored } from '../../kinds/kinds.ts';
-import { canonicalAddress } from '../../kinds/values/cidr.ts';
+import { canonicalAddress } from '../../values/cidr.ts';
 import { createTermIndex } from './term-index.ts';
 
 /** The kinds that are indexed by their labels. */

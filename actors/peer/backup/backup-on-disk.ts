@@ -5,7 +5,7 @@ import { nodeDisk, readValues } from '../../../consensus/index.ts';
 import type { KubernetesObject, ObjectKey } from '../../kinds/kinds.ts';
 import { parseObject } from '../../objects/store/object-codec.ts';
 import { parseStoreKey } from '../../objects/store/object-keys.ts';
-import { charterKey, charterOf, ownZone, ownZoneKey } from '../../objects/zones/charter.ts';
+import { charterKey, charterOf, ownZone, ownZoneKey } from '../../objects/federation/charter.ts';
 import {
   inLargeChunks,
   openBackup,
@@ -13,12 +13,12 @@ import {
   writeBackup,
 } from '../../zone/backup/backup-file.ts';
 import type { BackupLabel, OpenBackup } from '../../zone/backup/backup-file.ts';
-import type { BackupLock } from '../../zone/backup/backup-lock.ts';
+import type { BackupLock } from '../../zone/backup/backup-key.ts';
 import { openedText } from '../../objects/store/sealing/sealing-store.ts';
 import type { SecretKey } from '../../objects/store/sealing/secret-cipher.ts';
 import { secretKeysIn } from './backup-source.ts';
 import type { BackupManifest } from './backup-source.ts';
-import { asNew, inOrder, isReturned } from './returned-objects.ts';
+import { asNew, inOrder, isReturned } from './restored-objects.ts';
 
 /** Errors: not-found, invalid (no backup), unsupported (a newer one), corrupt. */
 export const readBackupLabel = (path: string): Promise<BackupLabel> => readLabel(nodeDisk(), path);

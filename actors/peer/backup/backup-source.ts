@@ -9,18 +9,18 @@ import type { Result } from '../../../runtime/index.ts';
 import { qualifiedName } from '../../kinds/meta/meta.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import type { SecretKey } from '../../objects/store/sealing/secret-cipher.ts';
-import { encodeAuthority } from '../../zone/admission/authority.ts';
-import type { Authority } from '../../zone/admission/authority.ts';
-import { base64 } from '../../zone/admission/base64.ts';
+import { encodeAuthority } from '../../zone/pki/certificate-authority.ts';
+import type { Authority } from '../../zone/pki/certificate-authority.ts';
+import { base64 } from '../../zone/pki/base64.ts';
 import {
   clusterKey,
   parseCluster,
   parsePeer,
   peersEnd,
   peersPrefix,
-} from '../../zone/admission/records.ts';
-import type { ClusterRecord } from '../../zone/admission/records.ts';
-import type { BackupLock } from '../../zone/backup/backup-lock.ts';
+} from '../../zone/pki/records.ts';
+import type { ClusterRecord } from '../../zone/pki/records.ts';
+import type { BackupLock } from '../../zone/backup/backup-key.ts';
 import { writeBackup } from '../../zone/backup/backup-file.ts';
 import type { BackupLabel } from '../../zone/backup/backup-file.ts';
 import type { OpenedParts } from '../peer-parts.ts';

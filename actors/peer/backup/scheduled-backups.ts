@@ -11,9 +11,13 @@ import { prepareCreate } from '../../kinds/write-preparation.ts';
 import { deletionOf } from '../../objects/finalizers.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import { holderPod } from '../../objects/storage/holder-pod.ts';
-import { claimNameOf, claimNamesOf, nodeOfLocalVolume } from '../../objects/volume-claims.ts';
+import {
+  claimNameOf,
+  claimNamesOf,
+  nodeOfLocalVolume,
+} from '../../objects/storage/volume-claims.ts';
 import type { BackupWork } from '../../zone/backup/backup-actor.ts';
-import { openBackupPlace } from '../../zone/backup/places/open-place.ts';
+import { openBackupPlace } from '../../zone/backup/destinations/open-destination.ts';
 import type { ClaimReading } from '../../zone/backup/volume-backups.ts';
 import type { OpenedParts, Work } from '../peer-parts.ts';
 import { takeBackup } from './backup-source.ts';

@@ -10,10 +10,10 @@ import { isPodTerminal } from '../../kinds/pod/pod-status.ts';
 import { spool } from '../../node/containers/volumes/disk/spool.ts';
 import { packVolume } from '../../node/containers/volumes/disk/volume-archive.ts';
 import type { ObjectView } from '../../objects/objects.ts';
-import { claimNameOf, claimNamesOf } from '../../objects/volume-claims.ts';
-import { sealedAuthorityKey } from '../../zone/admission/records.ts';
+import { claimNameOf, claimNamesOf } from '../../objects/storage/volume-claims.ts';
+import { sealedAuthorityKey } from '../../zone/pki/records.ts';
 import type { OpenedParts, Work } from '../peer-parts.ts';
-import { attendedStream } from './attended-stream.ts';
+import { attendedStream } from './idle-timeout-stream.ts';
 
 export const VOLUME_PROTOCOL = '/skein/volume-files/1';
 /** A reader that takes nothing for this long is cut off. */

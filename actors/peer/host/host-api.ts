@@ -2,15 +2,15 @@
 
 import { startHttpsServer } from '../../api/http/https-server.ts';
 import type { ApiServer, TlsMaterial } from '../../api/http/https-server.ts';
-import { frontProxyKeys } from '../../zone/admission/front-proxy/front-proxy-keys.ts';
-import { ageingWarning, trustedApis } from '../../zone/admission/rotation/rotation.ts';
-import { createTeller } from '../../zone/alerts/receivers/tell-receiver.ts';
+import { frontProxyKeys } from '../../zone/pki/front-proxy/front-proxy-keys.ts';
+import { ageingWarning, trustedApis } from '../../zone/pki/rotation/rotation.ts';
+import { createTeller } from '../../zone/health/receivers/send-notification.ts';
 import { createHttpsAcmeClient } from '../../zone/ingress/acme/https-acme-client.ts';
 import type { Peer } from '../peer.ts';
 import type { ApiPorts } from '../peer-ports.ts';
-import type { HostAdmission } from './host-admission.ts';
+import type { HostAdmission } from '../pki/joining.ts';
 import type { Prepared } from './host-preparation.ts';
-import { enterApi, guestAuthorities, waysToApis } from './host-zones.ts';
+import { enterApi, guestAuthorities, waysToApis } from '../federation/api-adapters.ts';
 
 export const tlsOf = (
   { kept }: Prepared,

@@ -1,10 +1,10 @@
 // Looks at a machine before it gets a peer: what the doctor would say of it, and whether the peer's ports are free.
 
 import { createSystemRandom } from '../../../runtime/index.ts';
-import { diagnoseMachine } from '../../node/doctor/diagnosis.ts';
-import type { Finding } from '../../node/doctor/finding.ts';
+import { diagnoseMachine } from '../../node/health/diagnosis.ts';
+import type { Finding } from '../../node/health/finding.ts';
 import { networksInUse } from '../../node/routing/networks/machine-networks.ts';
-import { chooseRanges } from '../../objects/network/range-choice.ts';
+import { chooseRanges } from '../../objects/routing/range-choice.ts';
 import { hostLabel, surveyHost, usablePort } from './host-machine.ts';
 import type { HostOptions } from './host-options.ts';
 

@@ -14,10 +14,10 @@ import type { Machine } from '../../node/containers/node-status/node-object.ts';
 import type { DnsConfig } from '../../node/containers/driver/pod-config.ts';
 import { parseResolvConf } from '../../node/containers/manifest/pod-dns.ts';
 import type { MachineResolvers } from '../../node/routing/dns/upstream-servers.ts';
-import { USUAL_SOCKETS } from '../../node/containers/cri/usual-sockets.ts';
-import type { MachineSurvey } from '../../node/doctor/machine-survey.ts';
-import { surveyMachine } from '../../node/doctor/node-machine-survey.ts';
-import { INGRESS_PORTS } from '../probe/probe-steps.ts';
+import { USUAL_SOCKETS } from '../../node/containers/cri/default-sockets.ts';
+import type { MachineSurvey } from '../../node/health/machine-survey.ts';
+import { surveyMachine } from '../../node/health/node-machine-survey.ts';
+import { INGRESS_PORTS } from '../health/probe/probe-steps.ts';
 import type { HostOptions, ListenAddress } from './host-options.ts';
 
 /** Linux answers on all of 127.0.0.0/8. Other systems only have 127.0.0.1. */

@@ -1,9 +1,9 @@
 // The checked options with which a peer is started, and the interface of the started peer.
 
 import type { Logger } from '../../../runtime/index.ts';
-import type { AuditOptions } from '../../api/audit/places/open-audit.ts';
-import type { RangeWish } from '../../objects/network/range-choice.ts';
-import type { Lifetimes } from '../../zone/admission/issuer.ts';
+import type { AuditOptions } from '../../api/audit/sinks/open-audit.ts';
+import type { RangeWish } from '../../objects/routing/range-choice.ts';
+import type { Lifetimes } from '../../zone/pki/certificate-issuer.ts';
 
 export interface ListenAddress {
   readonly host: string;

@@ -1,17 +1,17 @@
 // The resources that a peer on a real machine serves besides those of Kubernetes.
 
 import { ok } from '../../../runtime/index.ts';
-import { metricsResources } from '../resources/metrics-resources.ts';
+import { metricsResources } from '../metrics/resources.ts';
 import type { BackupSource } from '../backup/backup-source.ts';
-import { backupSchedules } from '../resources/skein-backup-schedules.ts';
-import { backups } from '../resources/skein-backups.ts';
+import { backupSchedules } from '../backup/schedule-resource.ts';
+import { backups } from '../backup/backup-resource.ts';
 import { skeinResources } from '../resources/skein-resources.ts';
-import { createUsageCollection } from '../../node/telemetry/usage-collection.ts';
-import { zoneResources } from './zone-resources.ts';
+import { createUsageCollection } from '../../node/metrics/telemetry/usage-collection.ts';
+import { zoneResources } from '../federation/resources.ts';
 import type { leaveZone } from '../leaving.ts';
 import type { OpenedParts, PeerParts } from '../peer-parts.ts';
 import { version } from '../version.ts';
-import type { HostAdmission } from './host-admission.ts';
+import type { HostAdmission } from '../pki/joining.ts';
 import type { Prepared } from './host-preparation.ts';
 
 export const backupSource = (

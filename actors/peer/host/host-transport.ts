@@ -3,7 +3,7 @@
 import { createLibp2pTransport } from '../../../mesh/index.ts';
 import type { Identity, MembershipAuthority, MemberVerdict } from '../../../mesh/index.ts';
 import type { Clock, Random } from '../../../runtime/index.ts';
-import type { KeptCredentials } from '../../zone/admission/file-credentials.ts';
+import type { KeptCredentials } from '../../zone/pki/file-credentials.ts';
 import { addressText } from './host-options.ts';
 import type { HostOptions } from './host-options.ts';
 

@@ -2,25 +2,25 @@
 
 import { isFenced } from '../../../consensus/index.ts';
 import { failed, SkeinError } from '../../../runtime/index.ts';
-import { ensureAdminKubeconfig } from '../../zone/admission/file-kubeconfig.ts';
-import type { KubeconfigPlace } from '../../zone/admission/file-kubeconfig.ts';
-import { parsePeer, peerKey, rightsOf } from '../../zone/admission/records.ts';
-import { createIssuer } from '../../zone/admission/issuer.ts';
-import { followRotation } from '../../zone/admission/rotation/rotation-following.ts';
-import { trustedApis } from '../../zone/admission/rotation/rotation.ts';
-import { peerOfUser } from '../../zone/admission/signing-rights.ts';
-import { subjectOf } from '../../zone/admission/x509-authority.ts';
+import { ensureAdminKubeconfig } from '../../zone/pki/file-kubeconfig.ts';
+import type { KubeconfigPlace } from '../../zone/pki/file-kubeconfig.ts';
+import { parsePeer, peerKey, rightsOf } from '../../zone/pki/records.ts';
+import { createIssuer } from '../../zone/pki/certificate-issuer.ts';
+import { followRotation } from '../../zone/pki/rotation/rotation-follower.ts';
+import { trustedApis } from '../../zone/pki/rotation/rotation.ts';
+import { peerOfUser } from '../../zone/pki/signing-rights.ts';
+import { subjectOf } from '../../zone/pki/x509-authority.ts';
 import type { ApiServer } from '../../api/http/https-server.ts';
 import { machineApi, serveApi, tlsOf } from './host-api.ts';
-import { createHostAdmission } from './host-admission.ts';
-import type { HostAdmission } from './host-admission.ts';
+import { createHostAdmission } from '../pki/joining.ts';
+import type { HostAdmission } from '../pki/joining.ts';
 import { watchClock } from './clock-watch.ts';
 import { claimAddress, podWorkDirectory, removeIfEmpty } from './host-machine.ts';
-import { keepAdministrator, keepMembership, keepServing } from './host-renewal.ts';
-import { followCharter, zoneHosts } from './host-zones.ts';
+import { keepAdministrator, keepMembership, keepServing } from '../pki/renewal.ts';
+import { followCharter, zoneHosts } from '../federation/api-adapters.ts';
 import type { HostedPeer, HostOptions } from './host-options.ts';
 import { evictThrough, leaveZone } from '../leaving.ts';
-import { endLeftWork } from './left-work.ts';
+import { endLeftWork } from './leftover-cleanup.ts';
 import { createMemberTransport } from './host-transport.ts';
 import { startPeer } from '../peer.ts';
 import type { Peer } from '../peer.ts';
@@ -28,15 +28,20 @@ import type { PeerParts } from '../peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
 import { scheduledBackups } from '../backup/scheduled-backups.ts';
 import { version } from '../version.ts';
-import { federateOnStart, federationPorts, otherZones, zonePass } from './zone-tying.ts';
+import {
+  federateOnStart,
+  federationPorts,
+  otherZones,
+  zonePass,
+} from '../federation/federating.ts';
 import { prepare } from './host-preparation.ts';
-import { warnOfOtherRanges } from './host-ranges.ts';
+import { warnOfOtherRanges } from '../routing/range-flags-check.ts';
 import type { Prepared } from './host-preparation.ts';
-import { mayMakeTokens } from './token-right.ts';
-import { watchForTwin } from './twin-watch.ts';
+import { mayMakeTokens } from '../pki/token-permission.ts';
+import { watchForTwin } from './clone-watch.ts';
 import { safeModeReason } from '../safe-mode/crash-history.ts';
 import { backupSource, resourcesOf } from './host-resources.ts';
-import { machinePorts } from './host-ports.ts';
+import { machinePorts } from './host-adapters.ts';
 
 /** How long API requests in progress may still take when the peer stops. */
 const CLOSE_GRACE_MS = 2_000;

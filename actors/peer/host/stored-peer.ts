@@ -2,12 +2,12 @@
 
 import { existsSync } from 'node:fs';
 import { loadIdentity, parseToken } from '../../../mesh/index.ts';
-import { hasLeft, readCredentials } from '../../zone/admission/file-credentials.ts';
-import type { Credentials } from '../../zone/admission/file-credentials.ts';
+import { hasLeft, readCredentials } from '../../zone/pki/file-credentials.ts';
+import type { Credentials } from '../../zone/pki/file-credentials.ts';
 import { placesIn } from './host-data.ts';
-import { readChoice } from './host-drivers.ts';
-import type { Choice } from './host-drivers.ts';
-import { pinOf } from './host-membership.ts';
+import { readChoice } from '../containers/adapters.ts';
+import type { Choice } from '../containers/adapters.ts';
+import { pinOf } from '../pki/membership.ts';
 
 export interface StoredPeer {
   /** Undefined until a peer has started in the directory. */

@@ -1,7 +1,7 @@
 // Lists the cluster's peers for people: what the mesh sees of each, beside its membership in the log. Pure.
 
 import type { Member, MemberStatus, PeerId } from '../../../mesh/index.ts';
-import type { PeerRecord } from '../../zone/admission/records.ts';
+import type { PeerRecord } from '../../zone/pki/records.ts';
 
 export interface ListedPeer extends Pick<Member, 'peer' | 'addresses' | 'facts' | 'factsMs'> {
   readonly name: string;

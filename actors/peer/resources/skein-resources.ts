@@ -1,38 +1,38 @@
 // Skein's own API resources: peers, this peer's status, tokens, leaving, why pods wait, what nodes have left.
 
-import { placeOf } from '../alert-work.ts';
-import { createTeller } from '../../zone/alerts/receivers/tell-receiver.ts';
-import { examinationParts, membersIn, recordsIn } from '../examination-parts.ts';
+import { placeOf } from '../health/alerts.ts';
+import { createTeller } from '../../zone/health/receivers/send-notification.ts';
+import { examinationParts, membersIn, recordsIn } from '../health/doctor-dependencies.ts';
 import type { PeerParts, Work } from '../peer-parts.ts';
 import type { Mesh, PeerId, Ties } from '../../../mesh/index.ts';
 import type { ActorSystem, Clock, Result } from '../../../runtime/index.ts';
 import type { Store } from '../../../consensus/index.ts';
-import type { PeerRecord } from '../../zone/admission/records.ts';
-import { alertResources } from './skein-alerts.ts';
-import { allocations } from './allocation-resource.ts';
-import { diagnoses } from './doctor-resource.ts';
-import { explanations } from './explanation-resource.ts';
+import type { PeerRecord } from '../../zone/pki/records.ts';
+import { alertResources } from '../health/alert-resources.ts';
+import { allocations } from '../scheduling/allocation-resource.ts';
+import { diagnoses } from '../health/doctor-resource.ts';
+import { explanations } from '../scheduling/explanation-resource.ts';
 import { apiVersion, refuse, reply, timeText } from './extra-replies.ts';
 import type { ExtraResource, ExtraResources } from '../../api/extra-resources.ts';
 import { listPeers, peerNamed } from './peer-listing.ts';
 import type { ListedPeer } from './peer-listing.ts';
-import { authorityRotations } from './authority-rotations.ts';
-import type { RotationPorts } from './authority-rotations.ts';
-import { bearerTokens, joinTokens } from './skein-tokens.ts';
-import type { TokenPorts } from './skein-tokens.ts';
-import type { Behalf } from '../../objects/behalf.ts';
+import { authorityRotations } from '../pki/rotation-resource.ts';
+import type { RotationPorts } from '../pki/rotation-resource.ts';
+import { bearerTokens, joinTokens } from '../pki/token-resource.ts';
+import type { TokenPorts } from '../pki/token-resource.ts';
+import type { Behalf } from '../../objects/store/write-origin.ts';
 import type { Objects } from '../../objects/objects.ts';
-import { evictionPolicies } from './skein-eviction-policy.ts';
-import { images } from './skein-images.ts';
-import { imageSettingsResource } from './skein-image-settings.ts';
-import { loadedImagesResource } from './skein-loaded-images.ts';
-import { logs } from './skein-logs.ts';
-import { networks } from './skein-networks.ts';
-import { probes } from '../probe/probe-resource.ts';
-import { rebalances } from './skein-rebalances.ts';
-import { toldFacts } from './told-facts.ts';
-import { upgrades } from './upgrade-resource.ts';
-import { volumeData } from './skein-volume-data.ts';
+import { evictionPolicies } from '../replication/eviction-policy-resource.ts';
+import { images } from '../images/image-resource.ts';
+import { imageSettingsResource } from '../images/settings-resource.ts';
+import { loadedImagesResource } from '../images/loaded-image-resource.ts';
+import { logs } from '../logs/resources.ts';
+import { networks } from '../routing/network-resource.ts';
+import { probes } from '../health/probe/probe-resource.ts';
+import { rebalances } from '../scheduling/rebalance-resource.ts';
+import { toldFacts } from './published-facts.ts';
+import { upgrades } from '../upgrade/upgrade-resource.ts';
+import { volumeData } from '../backup/volume-data-resource.ts';
 
 /** The parts of the peer that the resources need. */
 export interface ResourceParts {

@@ -1,9 +1,9 @@
 // What a node runs in safe mode instead of its work. It starts and stops no pod, and writes no kernel rule.
 
 import { takePlace } from '../../node/containers/node-status/node-registration.ts';
-import { endpointHealthActor } from '../../node/telemetry/endpoint-health-actor.ts';
-import { openPodAccess, registrationOf } from '../node-basics.ts';
-import type { PodAccess } from '../node-basics.ts';
+import { endpointHealthActor } from '../../node/metrics/telemetry/endpoint-health-actor.ts';
+import { openPodAccess, registrationOf } from '../containers/node-basics.ts';
+import type { PodAccess } from '../containers/node-basics.ts';
 import type { PeerOptions } from '../peer-options.ts';
 import type { OpenedParts } from '../peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';

@@ -7,13 +7,13 @@ import type { Actor, Context, Result } from '../../../runtime/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { timestamp } from '../../kinds/meta/meta.ts';
 import type { ObjectChange, Objects } from '../../objects/objects.ts';
-import { servicesOfChange } from '../../objects/service-slices.ts';
+import { servicesOfChange } from '../../objects/routing/service-slices.ts';
 import {
   discoveryPath,
   placeOfServer,
   questionToServer,
-} from '../../objects/services/extension-server.ts';
-import type { AskService } from '../../objects/services/service-client.ts';
+} from '../../objects/routing/services/extension-server.ts';
+import type { AskService } from '../../objects/routing/services/service-client.ts';
 import { fenceCompare, WORK_SUPERVISION, workName } from '../duties/duty.ts';
 import type { DutyDefinition, Fence } from '../duties/duty.ts';
 import { judged, LOCAL, verdictOn } from './availability.ts';

@@ -4,7 +4,7 @@ import type { Result } from '../../../runtime/index.ts';
 import type { APIService } from '../../kinds/apiregistration/api-service-fields.ts';
 import { AVAILABLE } from '../../kinds/apiregistration/api-service.ts';
 import { findCondition, withCondition } from '../../kinds/meta/conditions.ts';
-import type { ServiceAnswer } from '../../objects/services/service-client.ts';
+import type { ServiceAnswer } from '../../objects/routing/services/service-client.ts';
 
 export interface Verdict {
   readonly status: 'True' | 'False';

@@ -14,8 +14,8 @@ import { inNameOf } from '../../objects/store/object-store.ts';
 import type { DutyDefinition, Fence } from '../duties/duty.ts';
 import { WORK_SUPERVISION, fenceCompare, workName } from '../duties/duty.ts';
 import type { BackupLabel } from './backup-file.ts';
-import type { BackupLock } from './backup-lock.ts';
-import type { BackupPlace, BucketAccess, OpenBackupPlace } from './backup-place.ts';
+import type { BackupLock } from './backup-key.ts';
+import type { BackupPlace, BucketAccess, OpenBackupPlace } from './backup-destination.ts';
 import {
   BACKUP_DUTY,
   fileName,

@@ -14,7 +14,7 @@ import type { InputType, ZlibOptions } from 'node:zlib';
 import { seal, sealingKeyFrom, unseal } from '../../../mesh/index.ts';
 import type { SealingKey } from '../../../mesh/index.ts';
 import { SkeinError } from '../../../runtime/index.ts';
-import type { BackupLock } from './backup-lock.ts';
+import type { BackupLock } from './backup-key.ts';
 
 const scrypt = promisify<string, Uint8Array, number, ScryptOptions, Buffer>(scryptCallback);
 const deflateRaw = promisify<InputType, Buffer>(deflateCallback);

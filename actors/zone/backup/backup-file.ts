@@ -1,4 +1,4 @@
-// The format of a backup, which docs/backup.md describes: written as a stream, read from a file.
+// The format of a backup, which docs/guides/backup.md describes: written as a stream, read from a file.
 //
 //   SKEINBAK | version (4) | length (4) | header in JSON | chunks: length (4), sealed bytes | an empty chunk: the end
 //
@@ -9,8 +9,8 @@ import type { Disk, DiskFile } from '../../../consensus/index.ts';
 import { asSkeinError, SkeinError } from '../../../runtime/index.ts';
 import { newFileKey, openFileKey, TAG_BYTES } from './backup-cipher.ts';
 import type { ChunkCipher } from './backup-cipher.ts';
-import { backupLock } from './backup-lock.ts';
-import type { BackupLock } from './backup-lock.ts';
+import { backupLock } from './backup-key.ts';
+import type { BackupLock } from './backup-key.ts';
 
 /** Raise it when anything in the file changes its meaning; older programs then refuse it by name. */
 export const BACKUP_VERSION = 1;

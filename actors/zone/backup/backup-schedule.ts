@@ -5,9 +5,9 @@
 
 import { z } from 'zod';
 import type { StoreView } from '../../../consensus/index.ts';
-import type { RecordRule } from '../../objects/proposed-writes.ts';
+import type { RecordRule } from '../../objects/store/proposed-writes.ts';
 import type { BackupLabel } from './backup-file.ts';
-import { backupLock } from './backup-lock.ts';
+import { backupLock } from './backup-key.ts';
 
 export const BACKUP_DUTY = 'backup';
 /** The resource of the API through which the schedule is set. */

@@ -8,7 +8,7 @@ import type { ObjectView, ObjectWrite } from '../../objects/objects.ts';
 import { isRestorePending } from '../../objects/storage/pending-restore.ts';
 import { inLargeChunks, volumeFile, volumeFolder, writeBackup } from './backup-file.ts';
 import type { BackupLabel } from './backup-file.ts';
-import type { BackupPlace } from './backup-place.ts';
+import type { BackupPlace } from './backup-destination.ts';
 import type { BackupSchedule } from './backup-schedule.ts';
 
 export interface ClaimReading {

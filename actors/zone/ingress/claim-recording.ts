@@ -9,7 +9,7 @@ import {
   formatNumbers,
 } from '../../objects/ingress/claims.ts';
 import type { RouteTable } from '../../objects/ingress/route-table.ts';
-import type { RecordRule } from '../../objects/proposed-writes.ts';
+import type { RecordRule } from '../../objects/store/proposed-writes.ts';
 import { NO_PLAN } from '../duties/controller.ts';
 import type { Plan } from '../duties/controller.ts';
 

@@ -1,19 +1,19 @@
 // Lists all duties of this folder, for the peer to run.
 
 import type { Store } from '../../../consensus/index.ts';
-import { createPortWatch } from '../../objects/network/port-watch.ts';
+import { createPortWatch } from '../../objects/routing/port-watch.ts';
 import { createRouteWatch } from '../../objects/ingress/route-watch.ts';
 import type { Objects } from '../../objects/objects.ts';
 import { controllerDuty } from '../duties/controller-actor.ts';
 import type { DutyDefinition } from '../duties/duty.ts';
-import { founder } from '../duties/founder.ts';
-import { acmeDuty } from './acme/acme-actor.ts';
+import { founder } from '../duties/bootstrap-controller.ts';
+import { acmeDuty } from './acme/certificate-issuance-actor.ts';
 import type { AcmeClient } from './acme/acme-client.ts';
-import { gatewayDefinitions } from './gateway/definitions-founder.ts';
+import { gatewayDefinitions } from './gateway/definitions-bootstrap.ts';
 import { gatewayController } from './gateway/gateway-controller.ts';
 import { gatewayServiceController } from './gateway/gateway-service-controller.ts';
-import { ingressClassFounding } from './ingress-class-founding.ts';
-import { ingressNotes } from './ingress-notes.ts';
+import { ingressClassFounding } from './ingress-class-bootstrap.ts';
+import { ingressNotes } from './ingress-events.ts';
 import { ingressStatusController } from './ingress-status-controller.ts';
 
 export function ingressDuties(

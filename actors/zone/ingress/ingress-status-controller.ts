@@ -1,9 +1,9 @@
 // The controller that writes into each Ingress where it is answered.
 
 import { servedClassOf } from '../../objects/ingress/ingress-classes.ts';
-import { addressesFor, answersAt, portsOfOthers } from '../../objects/ingress/ingress-standing.ts';
+import { addressesFor, answersAt, portsOfOthers } from '../../objects/ingress/ingress-readiness.ts';
 import type { RouteWatch } from '../../objects/ingress/route-watch.ts';
-import type { PortWatch } from '../../objects/network/port-watch.ts';
+import type { PortWatch } from '../../objects/routing/port-watch.ts';
 import type { ObjectChange, ObjectView } from '../../objects/objects.ts';
 import { sameValue } from '../../kinds/rules/field-rules.ts';
 import type { Stored } from '../../kinds/kinds.ts';

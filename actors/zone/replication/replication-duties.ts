@@ -4,7 +4,7 @@ import type { Store } from '../../../consensus/index.ts';
 import { controllerDuty } from '../duties/controller-actor.ts';
 import type { DutyDefinition } from '../duties/duty.ts';
 import type { Objects } from '../../objects/objects.ts';
-import type { UsageCollection } from '../../objects/node-usage.ts';
+import type { UsageCollection } from '../../objects/metrics/node-usage.ts';
 import { extensionAccess } from './access/extension-access.ts';
 import { roleController } from './access/role-controller.ts';
 import { rootCaPublisher } from './access/root-ca-publisher.ts';
@@ -32,7 +32,7 @@ import { ownerCollector } from './garbage-collection/owner-collector.ts';
 import { signingRequestCollector } from './garbage-collection/signing-request-collector.ts';
 import { jobController } from './job/job-controller.ts';
 import { evictionController } from './node-lifecycle/eviction-controller.ts';
-import { idleFieldNotes } from './idle-field-notes.ts';
+import { idleFieldNotes } from './idle-field-events.ts';
 import { quotaController } from './quota/quota-controller.ts';
 import { createQuotaCounts } from './quota/quota-counts.ts';
 import {

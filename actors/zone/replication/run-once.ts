@@ -2,8 +2,8 @@
 
 import type { Store } from '../../../consensus/index.ts';
 import type { KindName } from '../../kinds/kinds.ts';
-import { watchAlways } from '../../objects/lasting-watch.ts';
-import { originKey, runsElsewhere } from '../../objects/zones/origins.ts';
+import { watchAlways } from '../../objects/store/resumable-watch.ts';
+import { originKey, runsElsewhere } from '../../objects/federation/mirror-origins.ts';
 import { storePrefix } from '../../objects/store/object-keys.ts';
 import { prefixEnd } from '../../../consensus/index.ts';
 import type { Controller } from '../duties/controller.ts';

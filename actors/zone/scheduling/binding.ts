@@ -5,7 +5,7 @@ import type { Compare, Transaction } from '../../../consensus/index.ts';
 import { assert } from '../../../runtime/index.ts';
 import type { Note } from '../duties/controller.ts';
 import { BURST_BYTES, PLAN_LIMIT, sizeOf } from '../duties/plan-size.ts';
-import { bindTransaction, unchangedRecord } from '../../objects/allocation.ts';
+import { bindTransaction, unchangedRecord } from '../../objects/scheduling/allocation.ts';
 import { findCondition, withCondition } from '../../kinds/meta/conditions.ts';
 import type { Condition } from '../../kinds/meta/conditions.ts';
 import { timestamp } from '../../kinds/meta/meta.ts';
@@ -19,7 +19,7 @@ import type { Rescue } from './preemption.ts';
 import { explain } from './reasons.ts';
 import type { Decision } from './schedule.ts';
 import { disrupted } from '../../kinds/pod/disruption.ts';
-import { podDeletion } from '../../objects/pod-deletion.ts';
+import { podDeletion } from '../../objects/containers/pod-deletion.ts';
 import { choiceCompares, choiceWrites } from './volume-choice.ts';
 
 type Placed = Extract<Decision, { type: 'placed' }>;

@@ -3,14 +3,14 @@
 import { prefixEnd, speaks } from '../../../consensus/index.ts';
 import type { StoreView } from '../../../consensus/index.ts';
 import type { Mesh } from '../../../mesh/index.ts';
-import { ALLOCATIONS_PREFIX, allocationKey } from '../../objects/allocation.ts';
+import { ALLOCATIONS_PREFIX, allocationKey } from '../../objects/scheduling/allocation.ts';
 import { peerOfNode } from '../../objects/node-member.ts';
 import type { ObjectChange, ObjectView } from '../../objects/objects.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { isPodHolding } from '../../kinds/pod/pod-status.ts';
 import type { ClusterView, NodeView } from './cluster-view.ts';
 import { nodeTraits, nodeUse } from './cluster-view.ts';
-import type { Census } from './company/census.ts';
+import type { Census } from './affinity/pod-counts.ts';
 import type { PendingPod } from './demand.ts';
 import { deviceView } from './devices/device-view.ts';
 import { healthyPodsOf } from './healthy-pods.ts';

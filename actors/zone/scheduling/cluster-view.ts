@@ -2,14 +2,14 @@
 
 import type { Node, Taint } from 'kubernetes-types/core/v1.d.ts';
 import type { KeyValue } from '../../../consensus/index.ts';
-import { allocated, readAllocation } from '../../objects/allocation.ts';
+import { allocated, readAllocation } from '../../objects/scheduling/allocation.ts';
 import type { NodeAllocatable } from '../../kinds/core/node-status.ts';
 import { isNodeReady, nodeAllocatable } from '../../kinds/core/node-status.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import type { Labels } from '../../kinds/values/label-selectors.ts';
 import { fullImageName } from '../../kinds/values/image-reference.ts';
 import type { JobView } from './batch/gangs.ts';
-import type { Census } from './company/census.ts';
+import type { Census } from './affinity/pod-counts.ts';
 import type { PendingPod } from './demand.ts';
 import type { DeviceView } from './devices/device-view.ts';
 import type { StorageView } from './storage-view.ts';

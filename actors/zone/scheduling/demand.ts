@@ -8,9 +8,9 @@ import { fullImageName } from '../../kinds/values/image-reference.ts';
 import { claimNameFor, podClaims } from '../../kinds/pod/device-claims.ts';
 import { podRequests } from '../../kinds/pod/pod-requests.ts';
 import { isPodActive } from '../../kinds/pod/pod-status.ts';
-import { claimNamesOf } from '../../objects/volume-claims.ts';
-import { companyOf } from './company/terms.ts';
-import type { Company } from './company/terms.ts';
+import { claimNamesOf } from '../../objects/storage/volume-claims.ts';
+import { companyOf } from './affinity/terms.ts';
+import type { Company } from './affinity/terms.ts';
 
 type PreferredTerms = NonNullable<
   NonNullable<Affinity['nodeAffinity']>['preferredDuringSchedulingIgnoredDuringExecution']

@@ -7,7 +7,7 @@ import type { NodeTraits } from './cluster-view.ts';
 import { EMBEDDED_DRIVER } from './cluster-view.ts';
 import type { Demand } from './demand.ts';
 import { matchesNodeSelector } from '../../kinds/pod/node-affinity.ts';
-import type { Seat } from './seat.ts';
+import type { Seat } from './node-state.ts';
 
 /** Facts about the whole zone that the filters need. */
 export interface ZoneTraits {

@@ -2,13 +2,13 @@
 
 import type { Random } from '../../../runtime/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
-import { createKeptRoom } from './batch/kept-room.ts';
-import type { KeptRoom } from './batch/kept-room.ts';
+import { createKeptRoom } from './batch/reservations.ts';
+import type { KeptRoom } from './batch/reservations.ts';
 import type { ClusterView } from './cluster-view.ts';
-import { ownedBy } from './company/census.ts';
-import type { Counts } from './company/census.ts';
-import { companyOfBatch } from './company/rules.ts';
-import type { CompanyOfBatch, CompanyRules } from './company/rules.ts';
+import { ownedBy } from './affinity/pod-counts.ts';
+import type { Counts } from './affinity/pod-counts.ts';
+import { companyOfBatch } from './affinity/affinity-and-topology-spread.ts';
+import type { CompanyOfBatch, CompanyRules } from './affinity/affinity-and-topology-spread.ts';
 import type { PendingPod } from './demand.ts';
 import { createDeviceChoices } from './devices/device-choice.ts';
 import type { DeviceChoices } from './devices/device-choice.ts';
@@ -17,8 +17,8 @@ import { refusedByTraits } from './filters.ts';
 import type { Reserved } from './preemption.ts';
 import type { Ranking } from './ranking.ts';
 import type { Tally } from './reasons.ts';
-import type { OpenSeat, Seat } from './seat.ts';
-import { openSeat } from './seat.ts';
+import type { OpenSeat, Seat } from './node-state.ts';
+import { openSeat } from './node-state.ts';
 import { createVolumeChoices } from './volume-choice.ts';
 import type { VolumeChoices } from './volume-choice.ts';
 

@@ -1,7 +1,7 @@
 // Chooses which pods give way to a more important one that found no node: on one node, as few and unimportant ones as
 // will do, and against a disruption budget only where nothing else helps. Kubernetes chooses by the same order.
 
-import { lackOfRoom } from '../../objects/allocation.ts';
+import { lackOfRoom } from '../../objects/scheduling/allocation.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { isMirror } from '../../kinds/pod/mirror-pod.ts';
 import { parseTimestamp } from '../../kinds/meta/meta.ts';
@@ -11,8 +11,8 @@ import { isPodTerminating } from '../../kinds/pod/pod-status.ts';
 import type { ClusterView } from './cluster-view.ts';
 import { wholeGangs } from './batch/gangs.ts';
 import type { PendingPod } from './demand.ts';
-import { firmnessOf, rankOf } from './rank.ts';
-import type { Seat } from './seat.ts';
+import { firmnessOf, rankOf } from './priority.ts';
+import type { Seat } from './node-state.ts';
 
 type Pod = Stored<'Pod'>;
 

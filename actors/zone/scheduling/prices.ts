@@ -1,7 +1,7 @@
 // What a pod costs for an hour: its part of the price of its machine.
 
-import { PRICE_KEY } from '../../objects/node-price.ts';
-import type { Tranche } from '../../objects/zones/offers.ts';
+import { PRICE_KEY } from '../../objects/scheduling/node-price.ts';
+import type { Tranche } from '../../objects/federation/capacity-offers.ts';
 import type { NodeView } from './cluster-view.ts';
 import type { Demand } from './demand.ts';
 

@@ -1,7 +1,7 @@
 // Ranks the nodes of one failure domain by score, for all pods with the same demand: a binary heap that scores outdated
 // entries again.
 
-import type { OpenSeat } from './seat.ts';
+import type { OpenSeat } from './node-state.ts';
 
 export interface Ranked {
   readonly seat: OpenSeat;

@@ -3,7 +3,7 @@
 import type { Random } from '../../../runtime/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import type { ObjectView } from '../../objects/objects.ts';
-import { runtimeHandlerOf } from '../../objects/runtime-handler.ts';
+import { runtimeHandlerOf } from '../../objects/containers/runtime-handler.ts';
 import { parseWorkKey } from '../duties/controller.ts';
 import { hasBegun, missingPods } from './batch/gangs.ts';
 import type { Turn } from './batch/job-queue.ts';

@@ -14,15 +14,15 @@ import type { DeviceChoice } from './devices/device-choice.ts';
 import { refusedByRoom } from './filters.ts';
 import type { Alike, Batch } from './open-batch.ts';
 import { note, openBatch, refusedForGood, reserve } from './open-batch.ts';
-import { choiceFor } from './places.ts';
-import type { CompanyRules } from './company/rules.ts';
+import { choiceFor } from './topology-domains.ts';
+import type { CompanyRules } from './affinity/affinity-and-topology-spread.ts';
 import type { Rescue } from './preemption.ts';
-import { rankOf } from './rank.ts';
+import { rankOf } from './priority.ts';
 import type { Tally } from './reasons.ts';
 import { tally } from './reasons.ts';
-import { rescueOf } from './rescue.ts';
+import { rescueOf } from './nomination.ts';
 import { DOMAIN_POINTS, PREFERENCE_POINTS } from './scores.ts';
-import type { OpenSeat, Seat } from './seat.ts';
+import type { OpenSeat, Seat } from './node-state.ts';
 import type { VolumeChoice } from './volume-choice.ts';
 
 export type Decision =

@@ -4,7 +4,7 @@ import { tolerates } from '../../kinds/pod/tolerations.ts';
 import type { NodeView } from './cluster-view.ts';
 import type { Demand } from './demand.ts';
 import { matchesTerm } from '../../kinds/pod/node-affinity.ts';
-import type { Seat } from './seat.ts';
+import type { Seat } from './node-state.ts';
 
 /**
  * What each pod of the same group in the same failure domain costs: so much that fuller nodes in another domain are

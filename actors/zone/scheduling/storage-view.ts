@@ -1,9 +1,9 @@
 // The scheduler's view of claims and volumes, read only when a pod has claims.
 
 import type { StoreView } from '../../../consensus/index.ts';
-import { localCapacityBytes, promisedStorage } from '../../objects/local-storage.ts';
+import { localCapacityBytes, promisedStorage } from '../../objects/storage/local-storage.ts';
 import type { ObjectView } from '../../objects/objects.ts';
-import { zoneRefusal } from '../../objects/zones/claim-zones.ts';
+import { zoneRefusal } from '../../objects/federation/claim-zones.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 
 export interface StorageView {

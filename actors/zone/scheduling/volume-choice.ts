@@ -22,7 +22,7 @@ import {
   SELECTED_NODE,
   storageBytes,
   storageClassOf,
-} from '../../objects/volume-claims.ts';
+} from '../../objects/storage/volume-claims.ts';
 import {
   copiesAddress,
   isReplicated,

@@ -28,11 +28,11 @@ import {
   NO_PROVISIONER,
   SELECTED_NODE,
   storageClassOf,
-} from '../../objects/volume-claims.ts';
+} from '../../objects/storage/volume-claims.ts';
 import { timestamp } from '../../kinds/meta/meta.ts';
-import { zoneRefusal } from '../../objects/zones/claim-zones.ts';
+import { zoneRefusal } from '../../objects/federation/claim-zones.ts';
 import { expansion } from './expansion.ts';
-import { roomiestNode } from './local-room.ts';
+import { roomiestNode } from './local-capacity.ts';
 import { defaultClass, waitsForConsumer, wantsDefaultClass } from './storage-classes.ts';
 
 type Claim = Stored<'PersistentVolumeClaim'>;

@@ -6,7 +6,7 @@ import { NO_PLAN, parseWorkKey, workKey } from '../duties/controller.ts';
 import { isEnding } from '../../objects/finalizers.ts';
 import type { ObjectView, ObjectWrite } from '../../objects/objects.ts';
 import type { Stored } from '../../kinds/kinds.ts';
-import { claimNameOf } from '../../objects/volume-claims.ts';
+import { claimNameOf } from '../../objects/storage/volume-claims.ts';
 import { prepareCreate } from '../../kinds/write-preparation.ts';
 
 const hasTemplates = ({ spec }: Stored<'Pod'>): boolean =>

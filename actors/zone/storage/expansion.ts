@@ -2,11 +2,15 @@
 
 import type { Moment, Note, Plan } from '../duties/controller.ts';
 import { NO_PLAN } from '../duties/controller.ts';
-import { localCapacityBytes, promisedStorage } from '../../objects/local-storage.ts';
+import { localCapacityBytes, promisedStorage } from '../../objects/storage/local-storage.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { isReplicated } from '../../objects/storage/replicated-volumes.ts';
-import { nodeOfLocalVolume, storageBytes, storageClassOf } from '../../objects/volume-claims.ts';
+import {
+  nodeOfLocalVolume,
+  storageBytes,
+  storageClassOf,
+} from '../../objects/storage/volume-claims.ts';
 
 type Claim = Stored<'PersistentVolumeClaim'>;
 type StorageVolume = Stored<'PersistentVolume'>;

@@ -4,13 +4,13 @@ import type { Store } from '../../../consensus/index.ts';
 import { controllerDuty } from '../duties/controller-actor.ts';
 import type { DutyDefinition } from '../duties/duty.ts';
 import type { Objects } from '../../objects/objects.ts';
-import { founder } from '../duties/founder.ts';
+import { founder } from '../duties/bootstrap-controller.ts';
 import { attachmentController } from './attachments/attachment-controller.ts';
-import { storageClassFounding } from './class-founder.ts';
-import { replicatedClassFounding } from './copies/class-founder.ts';
-import { copiesController } from './copies/copies-controller.ts';
+import { storageClassFounding } from './class-bootstrap.ts';
+import { replicatedClassFounding } from './replicated/class-bootstrap.ts';
+import { copiesController } from './replicated/replicated-volume-controller.ts';
 import { ephemeralClaims } from './ephemeral-claims.ts';
-import { snapshotDefinitions } from './snapshots/definitions-founder.ts';
+import { snapshotDefinitions } from './snapshots/definitions-bootstrap.ts';
 import { snapshotController } from './snapshots/snapshot-controller.ts';
 import { volumeBinder } from './volume-binder.ts';
 

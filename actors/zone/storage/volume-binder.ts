@@ -6,9 +6,9 @@ import { NO_PLAN } from '../duties/controller.ts';
 import { isEnding } from '../../objects/finalizers.ts';
 import type { KubernetesObject, Stored } from '../../kinds/kinds.ts';
 import type { ObjectChange, ObjectView } from '../../objects/objects.ts';
-import { claimNamesOf, nodeOfLocalVolume } from '../../objects/volume-claims.ts';
-import { templateClaims } from '../../objects/zones/claim-zones.ts';
-import { watchClaimRecords } from '../../objects/zones/volume-reports.ts';
+import { claimNamesOf, nodeOfLocalVolume } from '../../objects/storage/volume-claims.ts';
+import { templateClaims } from '../../objects/federation/claim-zones.ts';
+import { watchClaimRecords } from '../../objects/federation/volume-reports.ts';
 import { reconcileClaim } from './claim-reconciliation.ts';
 import { reconcileVolume } from './volume-reconciliation.ts';
 

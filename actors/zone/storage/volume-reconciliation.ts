@@ -19,7 +19,7 @@ import {
   VOLUME_PROTECTION,
   volumeStatus,
   withoutDirectory,
-} from '../../objects/volume-claims.ts';
+} from '../../objects/storage/volume-claims.ts';
 
 type StorageVolume = Stored<'PersistentVolume'>;
 

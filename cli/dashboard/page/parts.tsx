@@ -2,7 +2,7 @@
 
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { agoText } from '../../durations.ts';
+import { agoText } from '../../shell/durations.ts';
 import { plainText } from '../plain-text.ts';
 
 const COPIED_MS = 1_500;

@@ -9,7 +9,7 @@ import { logsLink, objectLink } from '../route.ts';
 import type { Workload } from '../workloads.ts';
 import { stateText } from '../workloads.ts';
 import type { Cluster } from './cluster.ts';
-import { DeedButtons } from './deed-buttons.tsx';
+import { DeedButtons } from './action-buttons.tsx';
 import { FindingCard } from './finding.tsx';
 import { LastLines } from './last-lines.tsx';
 import { HealthMark } from './marks.tsx';

@@ -5,7 +5,7 @@ import type { PodSpec } from 'kubernetes-types/core/v1.d.ts';
 import { checkedPod } from '../../../actors/admission/pod-security/checked-pod.ts';
 import { violationsOf } from '../../../actors/admission/pod-security/standard-rules.ts';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
-import { createFixture, deployment, pod } from '../api/gateway-fixture.ts';
+import { createFixture, deployment, pod } from '../api/api-fixture.ts';
 import { warningsIn } from './admission-fixture.ts';
 
 const PODS = '/api/v1/namespaces/safe/pods';

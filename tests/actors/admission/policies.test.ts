@@ -5,7 +5,7 @@ import { bodyOf } from '../../../actors/api/request/api-request.ts';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import { AUDIT_VERSION } from '../../../actors/api/audit/audit-policy.ts';
 import type { AuditEvent } from '../../../actors/api/audit/audit-event.ts';
-import { deployment, pod } from '../api/gateway-fixture.ts';
+import { deployment, pod } from '../api/api-fixture.ts';
 import { createAdmissionFixture, ruleFor, warningsIn } from './admission-fixture.ts';
 
 const DEPLOYMENTS = '/apis/apps/v1/namespaces/default/deployments';

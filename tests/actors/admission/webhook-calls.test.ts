@@ -2,18 +2,18 @@
 
 import assert from 'node:assert/strict';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
-import { diagnose } from '../../../actors/node/doctor/diagnosis.ts';
-import { createExtensionMemory } from '../../../actors/node/doctor/extension-memory.ts';
-import type { ExtensionMemory } from '../../../actors/node/doctor/extension-memory.ts';
-import { extensionServers } from '../../../actors/node/doctor/extension-servers.ts';
-import { accountOf, readAccount } from '../../../actors/node/doctor/peer-account.ts';
-import { printMetrics } from '../../../actors/node/telemetry/metrics/metric-family.ts';
-import { createWebhookMeter } from '../../../actors/node/telemetry/metrics/webhook-meter.ts';
+import { diagnose } from '../../../actors/node/health/diagnosis.ts';
+import { createExtensionMemory } from '../../../actors/node/health/extension-memory.ts';
+import type { ExtensionMemory } from '../../../actors/node/health/extension-memory.ts';
+import { extensionServers } from '../../../actors/node/health/extension-servers.ts';
+import { accountOf, readAccount } from '../../../actors/node/health/peer-report.ts';
+import { printMetrics } from '../../../actors/node/metrics/telemetry/peer/metric-family.ts';
+import { createWebhookMeter } from '../../../actors/node/metrics/telemetry/peer/webhook-meter.ts';
 import type { ObjectView } from '../../../actors/objects/objects.ts';
 import { GEESE } from '../kinds/custom/sample-definitions.ts';
 import { manifest } from '../kinds/manifests.ts';
-import { createTestClock, pod } from '../api/gateway-fixture.ts';
-import type { TestClock } from '../api/gateway-fixture.ts';
+import { createTestClock, pod } from '../api/api-fixture.ts';
+import type { TestClock } from '../api/api-fixture.ts';
 import { createAdmissionFixture, patchOf, ruleFor, webhook } from './admission-fixture.ts';
 
 const PODS = '/api/v1/namespaces/default/pods';

@@ -12,12 +12,12 @@ import { createUrlClient } from '../../../actors/admission/webhooks/url-client.t
 import type {
   CertificateLife,
   SawCertificate,
-} from '../../../actors/objects/services/certificate-life.ts';
-import { createServiceClient } from '../../../actors/objects/services/service-client.ts';
+} from '../../../actors/objects/routing/services/certificate-validity.ts';
+import { createServiceClient } from '../../../actors/objects/routing/services/service-client.ts';
 import { createObjects } from '../../../actors/objects/store/object-store.ts';
 import { createSeededRandom, createSystemClock, ok } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
-import { HANG_MS } from '../../patience.ts';
+import { HANG_MS } from '../../timeouts.ts';
 import { createAuthority } from '../api/certificates.ts';
 import type { TestAuthority } from '../api/certificates.ts';
 import { createMemoryStore } from '../objects/memory-store.ts';

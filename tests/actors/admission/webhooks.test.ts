@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import { bodyOf } from '../../../actors/api/request/api-request.ts';
-import { deployment, pod } from '../api/gateway-fixture.ts';
+import { deployment, pod } from '../api/api-fixture.ts';
 import {
   createAdmissionFixture,
   patchOf,

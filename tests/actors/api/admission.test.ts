@@ -5,7 +5,7 @@ import { kindDefinition, kindNames } from '../../../actors/kinds/kind-table.ts';
 import type { ApiRequest } from '../../../actors/api/request/api-request.ts';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
-import { createFixture, READER_TOKEN, request, pod } from './gateway-fixture.ts';
+import { createFixture, READER_TOKEN, request, pod } from './api-fixture.ts';
 
 const AGGREGATED =
   'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList,application/json';

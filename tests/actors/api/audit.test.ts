@@ -1,7 +1,7 @@
 // Lines that say who did what: which requests get one, what is in them, and how many there are at most.
 
 import assert from 'node:assert/strict';
-import { as, createFixture, pod, request } from './gateway-fixture.ts';
+import { as, createFixture, pod, request } from './api-fixture.ts';
 
 const PODS = '/api/v1/namespaces/default/pods';
 

@@ -4,11 +4,11 @@ import assert from 'node:assert/strict';
 import { createLargeRequests } from '../../../actors/api/flow/large-requests.ts';
 import { uncovered } from '../../../actors/api/authorization/rule-covering.ts';
 import { createWatchCount } from '../../../actors/api/watch/watch-count.ts';
-import { cachedPatternBytes, userPattern } from '../../../actors/expressions/user-pattern.ts';
+import { cachedPatternBytes, userPattern } from '../../../actors/values/user-pattern.ts';
 import { createObjects } from '../../../actors/objects/store/object-store.ts';
 import { readYaml, readYamlContent, yamlPieces } from '../../../runtime/index.ts';
 import { writtenValues } from '../../runtime/yaml/written-values.ts';
-import { createFixture, createTestClock, settle } from './gateway-fixture.ts';
+import { createFixture, createTestClock, settle } from './api-fixture.ts';
 
 const MIB = 1024 * 1024;
 

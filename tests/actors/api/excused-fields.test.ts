@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
-import { as, createFixture, pod } from './gateway-fixture.ts';
-import type { Fixture } from './gateway-fixture.ts';
+import { as, createFixture, pod } from './api-fixture.ts';
+import type { Fixture } from './api-fixture.ts';
 
 const PODS = '/api/v1/namespaces/default/pods';
 const POLICY = 'spec.containers[0].restartPolicy';

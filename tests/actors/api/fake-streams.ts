@@ -9,7 +9,7 @@ import type {
   LogOptions,
   PodStreams,
   PodTarget,
-} from '../../../actors/objects/pod-streams.ts';
+} from '../../../actors/objects/containers/pod-streams.ts';
 import type { Result } from '../../../runtime/index.ts';
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 

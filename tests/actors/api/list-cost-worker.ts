@@ -9,7 +9,7 @@ import type { ServedKind } from '../../../actors/kinds/served-kinds.ts';
 import { levelKey, NEWEST_LEVEL } from '../../../consensus/index.ts';
 import { countArrayWork } from '../../array-work.ts';
 import { numbered, richObject, withAllListsGrown } from '../../simulation/awkward-objects.ts';
-import { createFixture } from './gateway-fixture.ts';
+import { createFixture } from './api-fixture.ts';
 import { collectionPath } from './good-objects.ts';
 
 export interface ListCostReport {

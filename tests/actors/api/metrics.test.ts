@@ -1,9 +1,9 @@
 // /metrics: who may read it, and that clients cannot make it grow.
 
 import assert from 'node:assert/strict';
-import { printMetrics } from '../../../actors/node/telemetry/metrics/metric-family.ts';
-import { createRequestMeter } from '../../../actors/node/telemetry/metrics/request-meter.ts';
-import { createFixture, pod } from './gateway-fixture.ts';
+import { printMetrics } from '../../../actors/node/metrics/telemetry/peer/metric-family.ts';
+import { createRequestMeter } from '../../../actors/node/metrics/telemetry/peer/request-meter.ts';
+import { createFixture, pod } from './api-fixture.ts';
 
 const PODS = '/api/v1/namespaces/default/pods';
 

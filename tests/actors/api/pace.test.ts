@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { createPace } from '../../../actors/api/pace.ts';
-import { createTestClock } from './gateway-fixture.ts';
+import { createTestClock } from './api-fixture.ts';
 
 describe('a pace', () => {
   it('rests after each slice, and not before', async () => {

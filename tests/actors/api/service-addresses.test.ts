@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
-import { addressKey, nodePortKey } from '../../../actors/objects/service-addresses.ts';
-import type { Fixture } from './gateway-fixture.ts';
-import { createFixture } from './gateway-fixture.ts';
+import { addressKey, nodePortKey } from '../../../actors/objects/routing/service-addresses.ts';
+import type { Fixture } from './api-fixture.ts';
+import { createFixture } from './api-fixture.ts';
 
 const SERVICES = '/api/v1/namespaces/default/services';
 const MERGE = { 'content-type': 'application/merge-patch+json' };

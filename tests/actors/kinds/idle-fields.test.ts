@@ -51,7 +51,7 @@ function wordsOf(room: string): Set<string> {
 const idleIn = (kind: 'Deployment' | 'Ingress' | 'Pod', spec: object): readonly string[] =>
   idleFieldsOf(kind, { metadata: { name: 'a' }, spec } as KubernetesObject);
 
-const PAGE = 'docs/kubernetes.md';
+const PAGE = 'docs/reference/kubernetes.md';
 /** The rows between the head of its table and the next heading. */
 const SECTION = /(## Fields without effect\n[\s\S]*?\|---\|---\|\n)((?:\|.*\n)*)/;
 

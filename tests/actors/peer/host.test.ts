@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { parse } from 'yaml';
 import { hostPeer } from '../../../actors/index.ts';
 import type { HostedPeer, HostOptions } from '../../../actors/index.ts';
-import { createRequest } from '../../../actors/zone/admission/x509-authority.ts';
-import { quantityUnits } from '../../../actors/kinds/values/quantity.ts';
+import { createRequest } from '../../../actors/zone/pki/x509-authority.ts';
+import { quantityUnits } from '../../../actors/values/quantity.ts';
 import { createRingLogger, createSystemClock, SkeinError } from '../../../runtime/index.ts';
 import { somePorts } from '../../some-ports.ts';
 

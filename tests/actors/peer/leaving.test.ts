@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { endMemberships } from '../../../actors/zone/admission/membership-ending.ts';
-import { peerKey } from '../../../actors/zone/admission/records.ts';
+import { endMemberships } from '../../../actors/zone/pki/membership-ending.ts';
+import { peerKey } from '../../../actors/zone/pki/records.ts';
 import { leaveZone } from '../../../actors/peer/leaving.ts';
 import type { Store } from '../../../consensus/index.ts';
 import { createSimulation, failed, ok, SkeinError } from '../../../runtime/index.ts';

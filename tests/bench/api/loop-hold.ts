@@ -3,7 +3,7 @@
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { Worker } from 'node:worker_threads';
-import { ADMIN_TOKEN } from '../../actors/api/gateway-fixture.ts';
+import { ADMIN_TOKEN } from '../../actors/api/api-fixture.ts';
 import { createHttpsFixture } from '../../actors/api/http/https-fixture.ts';
 import { median } from '../consensus/contender.ts';
 import { listed, pod, podName } from './loads.ts';

@@ -1,6 +1,6 @@
 // A zone on machines of its own, with one Deployment whose pods are counted until they run.
 
-import type { ApiObject } from '../../../cli/watch.ts';
+import type { ApiObject } from '../../../cli/client/watch.ts';
 import { nodeOf, untilPods } from '../../e2e/cluster.ts';
 import type { MachineZone } from '../../e2e/machine-zone.ts';
 

@@ -2,13 +2,13 @@
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { watchOnce, withQuery } from '../../../cli/watch.ts';
-import type { ApiList, ApiObject } from '../../../cli/watch.ts';
+import { watchOnce, withQuery } from '../../../cli/client/watch.ts';
+import type { ApiList, ApiObject } from '../../../cli/client/watch.ts';
 import { clientsOf } from '../../clients/clients.ts';
 import { besideMachine } from '../../containerd/machine-network.ts';
 import { PODS_PATH, run } from '../../e2e/cluster.ts';
 import type { MachineZone } from '../../e2e/machine-zone.ts';
-import { HANG_MS } from '../../patience.ts';
+import { HANG_MS } from '../../timeouts.ts';
 import { quantile } from '../consensus/contender.ts';
 import { timeBarePods } from './bare-client.ts';
 import { deploymentOf, DEPLOYMENTS, isRunning, removePods } from './measured-zone.ts';

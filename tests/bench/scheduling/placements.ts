@@ -7,7 +7,7 @@ import { OPERATIONS_LIMIT } from '../../../consensus/index.ts';
 import type { ActorSystem } from '../../../runtime/index.ts';
 import type { KindName, KubernetesObject } from '../../../actors/kinds/kinds.ts';
 import { podRequests } from '../../../actors/kinds/pod/pod-requests.ts';
-import { allocationKey } from '../../../actors/objects/allocation.ts';
+import { allocationKey } from '../../../actors/objects/scheduling/allocation.ts';
 import { encodeObject } from '../../../actors/objects/store/object-codec.ts';
 import { objectKey, storeKey } from '../../../actors/objects/store/object-keys.ts';
 import { createObjects } from '../../../actors/objects/store/object-store.ts';

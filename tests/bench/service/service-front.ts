@@ -2,9 +2,9 @@
 
 import { dial } from '../../../actors/node/containers/streams/local-pod-streams.ts';
 import { createBalancer } from '../../../actors/node/routing/balancer.ts';
-import { createElsewhere } from '../../../actors/node/routing/elsewhere/serving-zones.ts';
+import { createElsewhere } from '../../../actors/node/routing/federation/serving-zones.ts';
 import { createForwarder } from '../../../actors/node/routing/forwarder.ts';
-import { createNetFrontListener } from '../../../actors/node/routing/net-front-listener.ts';
+import { createNetFrontListener } from '../../../actors/node/routing/tcp-proxy-listener.ts';
 import { untied } from '../../../mesh/index.ts';
 import { createSystemClock } from '../../../runtime/index.ts';
 import { createMemoryStore } from '../../actors/objects/memory-store.ts';

@@ -6,7 +6,7 @@ import type { Context } from 'mocha';
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { chromium } from 'playwright-core';
 import { missingPackages } from '../../debian-packages.ts';
-import { HANG_MS } from '../../patience.ts';
+import { HANG_MS } from '../../timeouts.ts';
 import { skipBecause } from '../../skip-because.ts';
 
 const PROGRAM = '/usr/bin/chromium';

@@ -1,7 +1,7 @@
 // What the dashboard concludes from pods, their controllers, machines and the doctor.
 
 import { deepEqual, equal, match } from 'node:assert/strict';
-import { canDelete } from '../../../cli/dashboard/deeds.ts';
+import { canDelete } from '../../../cli/dashboard/actions.ts';
 import { findingsOf, verdictOf } from '../../../cli/dashboard/findings.ts';
 import type { Verdict } from '../../../cli/dashboard/findings.ts';
 import { machinesOf } from '../../../cli/dashboard/machines.ts';

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import type { ExtraResource } from '../../../actors/api/extra-resources.ts';
-import type { PodStreams } from '../../../actors/objects/pod-streams.ts';
-import type { LeafSource } from '../../../actors/series/leaf.ts';
+import type { PodStreams } from '../../../actors/objects/containers/pod-streams.ts';
+import type { LeafSource } from '../../../actors/promql/leaf.ts';
 import type { LogEnd, LogLine } from '../../../cli/dashboard/log-search.ts';
 import type { DoctorFinding, Peer } from '../../../cli/dashboard/objects.ts';
 import { ok } from '../../../runtime/index.ts';

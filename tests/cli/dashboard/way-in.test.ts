@@ -5,11 +5,11 @@ import { once } from 'node:events';
 import { request } from 'node:http';
 import { join } from 'node:path';
 import { WebSocket } from 'ws';
-import type { Client } from '../../../cli/client.ts';
-import { createClient } from '../../../cli/client.ts';
-import type { LocalDoor } from '../../../cli/dashboard/local-door.ts';
-import { openLocalDoor } from '../../../cli/dashboard/local-door.ts';
-import { readKubeconfig } from '../../../cli/kubeconfig.ts';
+import type { Client } from '../../../cli/client/client.ts';
+import { createClient } from '../../../cli/client/client.ts';
+import type { LocalDoor } from '../../../cli/dashboard/local-server.ts';
+import { openLocalDoor } from '../../../cli/dashboard/local-server.ts';
+import { readKubeconfig } from '../../../cli/kubeconfig/kubeconfig.ts';
 import type { ApiServer } from '../api-server.ts';
 import { startApiServer } from '../api-server.ts';
 

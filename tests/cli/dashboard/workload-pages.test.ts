@@ -5,9 +5,9 @@ import { Readable } from 'node:stream';
 import type { Browser } from 'playwright-core';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import { ok } from '../../../runtime/index.ts';
-import { ADMIN_TOKEN } from '../../actors/api/gateway-fixture.ts';
+import { ADMIN_TOKEN } from '../../actors/api/api-fixture.ts';
 import { assertAccessible, assertFits, openPage, PHONE, signIn, startBrowser } from './browser.ts';
-import { MemorySource, series } from '../../actors/series/memory-source.ts';
+import { MemorySource, series } from '../../actors/promql/memory-source.ts';
 import type { ShownCluster } from './shown-cluster.ts';
 import { startShownCluster } from './shown-cluster.ts';
 

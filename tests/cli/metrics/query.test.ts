@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { trendLine } from '../../../cli/metrics/trend-line.ts';
-import { MemorySource, series } from '../../actors/series/memory-source.ts';
+import { MemorySource, series } from '../../actors/promql/memory-source.ts';
 import type { ApiServer } from '../api-server.ts';
 import { startApiServer } from '../api-server.ts';
 

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import type { StoredPeer } from '../../../actors/index.ts';
-import { parseArguments } from '../../../cli/arguments.ts';
+import { parseArguments } from '../../../cli/shell/arguments.ts';
 import { installCommand } from '../../../cli/commands/install.ts';
-import type { Arguments } from '../../../cli/flags.ts';
+import type { Arguments } from '../../../cli/shell/flags.ts';
 import { planData } from '../../../cli/service/installation-plan.ts';
 import type { DataPlan } from '../../../cli/service/installation-plan.ts';
 

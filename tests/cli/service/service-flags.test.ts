@@ -1,9 +1,9 @@
 // How the flags given to `skein install` change those that the service has.
 
 import assert from 'node:assert/strict';
-import { parseArguments } from '../../../cli/arguments.ts';
+import { parseArguments } from '../../../cli/shell/arguments.ts';
 import { installCommand } from '../../../cli/commands/install.ts';
-import type { Arguments } from '../../../cli/flags.ts';
+import type { Arguments } from '../../../cli/shell/flags.ts';
 import { lastingFlags, mergeFlags } from '../../../cli/service/service-flags.ts';
 
 const parse = (line: string): Arguments =>

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { openLoneZone, untilItLeads, untilRecorded } from '../../consensus/lone-zone.ts';
-import { HANG_MS } from '../../patience.ts';
+import { HANG_MS } from '../../timeouts.ts';
 import type { Contestant } from './contestant.ts';
 import { play } from './duel.ts';
 import type { Score } from './duel.ts';

@@ -5,7 +5,7 @@ import type { Result } from '../../../runtime/index.ts';
 import type { Revision, Store, StoreView, Watcher } from '../../../consensus/index.ts';
 import { createStateMachine } from '../../../consensus/store/state-machine.ts';
 import type { CommandAnswer } from '../../../consensus/store/state-machine.ts';
-import { FIRST_LEVEL } from '../../../consensus/store/levels.ts';
+import { FIRST_LEVEL } from '../../../consensus/store/format-levels.ts';
 import { encodeState } from '../../../consensus/store/state-snapshot.ts';
 import { copyOf, createDriver } from '../../consensus/store/commands.ts';
 import type { Driver } from '../../consensus/store/commands.ts';

@@ -2,7 +2,7 @@
 
 import { bodyOf } from '../../../actors/api/request/api-request.ts';
 import { levelKey, NEWEST_LEVEL } from '../../../consensus/index.ts';
-import { createFixture } from '../../actors/api/gateway-fixture.ts';
+import { createFixture } from '../../actors/api/api-fixture.ts';
 import type { Ask } from './question.ts';
 
 /** A gateway over a store in memory, of a zone whose peers know all kinds. */

@@ -1,12 +1,12 @@
 // Runs Prometheus' own cases against the language, and says of each that does not pass why.
 
-import { labelsKey, labelsText, type Labels } from '../../../actors/series/labels.ts';
-import { NO_VALUE, type LeafSource, type StoredSeries } from '../../../actors/series/leaf.ts';
-import { labelsTest, type Matcher } from '../../../actors/series/matchers.ts';
-import { numberText } from '../../../actors/series/numbers.ts';
-import { answerQuestion, type Answer, type AnswerRow } from '../../../actors/series/question.ts';
-import { QuestionError } from '../../../actors/series/question-error.ts';
-import { MemorySource } from '../../actors/series/memory-source.ts';
+import { labelsKey, labelsText, type Labels } from '../../../actors/promql/labels.ts';
+import { NO_VALUE, type LeafSource, type StoredSeries } from '../../../actors/promql/leaf.ts';
+import { labelsTest, type Matcher } from '../../../actors/promql/matchers.ts';
+import { numberText } from '../../../actors/promql/numbers.ts';
+import { answerQuestion, type Answer, type AnswerRow } from '../../../actors/promql/query.ts';
+import { QuestionError } from '../../../actors/promql/query-error.ts';
+import { MemorySource } from '../../actors/promql/memory-source.ts';
 import { reasonFor } from './known-differences.ts';
 import { readScript, type Case, type Line, type Load } from './script.ts';
 

@@ -1,10 +1,10 @@
 // Reads the scripts in which Prometheus keeps its cases: `load`, `clear`, and `eval` with what must come out.
 
-import { labelsOf, labelValue, withLabel, type Labels } from '../../../actors/series/labels.ts';
-import { NO_VALUE } from '../../../actors/series/leaf.ts';
-import { numberOf } from '../../../actors/series/numbers.ts';
-import { durationMs } from '../../../actors/series/syntax/durations.ts';
-import { parseSelectors } from '../../../actors/series/syntax/parser.ts';
+import { labelsOf, labelValue, withLabel, type Labels } from '../../../actors/promql/labels.ts';
+import { NO_VALUE } from '../../../actors/promql/leaf.ts';
+import { numberOf } from '../../../actors/promql/numbers.ts';
+import { durationMs } from '../../../actors/promql/syntax/durations.ts';
+import { parseSelectors } from '../../../actors/promql/syntax/parser.ts';
 
 /** Values at equal distances: a number, `NO_VALUE` for a stale mark, nothing, or a native histogram. */
 export type Value = number | 'none' | 'histogram';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { beginLife, startsOf } from '../../../consensus/log/life-file.ts';
+import { beginLife, startsOf } from '../../../consensus/log/incarnation-file.ts';
 import type { Heartbeat } from '../../../consensus/raft/messages.ts';
 import { BLANK_EPOCH, foundingEpoch, nextEpoch } from '../../../consensus/replica/epoch.ts';
 import { isLifeCredible, judgeEpoch, provesLoss } from '../../../consensus/replica/fencing.ts';

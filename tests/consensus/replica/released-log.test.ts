@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 
 import { levelOf, nodeDisk, raiseLevel, recoverLog } from '../../../consensus/index.ts';
-import { readZoneCopy, withLog } from '../../../consensus/recover/zone-copy.ts';
+import { readZoneCopy, withLog } from '../../../consensus/recover/stored-replica.ts';
 import { createSeededRandom } from '../../../runtime/index.ts';
 import { createDriver } from '../store/commands.ts';
 

@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { missingPackages } from '../../debian-packages.ts';
-import { HANG_MS } from '../../patience.ts';
+import { HANG_MS } from '../../timeouts.ts';
 
 const FIRST_PROCESS = resolve('tests/containerd/systemd/in-namespace.sh');
 /** Where this machine has a hierarchy of control groups that only names processes. */

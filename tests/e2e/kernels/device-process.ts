@@ -3,9 +3,9 @@
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
-import { createDrbdDevices } from '../../../actors/node/copies/drbd-devices.ts';
-import { run } from '../../../actors/node/copies/copy-files.ts';
-import type { CopyDevices } from '../../../actors/node/copies/copy-devices.ts';
+import { createDrbdDevices } from '../../../actors/node/storage/drbd/drbd-devices.ts';
+import { run } from '../../../actors/node/storage/drbd/replica-files.ts';
+import type { CopyDevices } from '../../../actors/node/storage/drbd/replica-devices.ts';
 
 const LOOK_MS = 20;
 const [data = '', address = '', place = ''] = process.argv.slice(2);

@@ -11,7 +11,7 @@ import { promisify } from 'node:util';
 import { umlCrash } from '../../containerd/systemd/uml-crash.ts';
 import { missingPackages } from '../../debian-packages.ts';
 import type { DebianPackage } from '../../debian-packages.ts';
-import { HANG_MS } from '../../patience.ts';
+import { HANG_MS } from '../../timeouts.ts';
 
 const run = promisify(execFile);
 const RUN_IN_KERNEL = resolve('tests/e2e/kernels/in-kernel.sh');

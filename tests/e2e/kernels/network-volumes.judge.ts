@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { resolve } from 'node:path';
 import type { Event, Pod } from 'kubernetes-types/core/v1.d.ts';
-import type { ApiList } from '../../../cli/watch.ts';
+import type { ApiList } from '../../../cli/client/watch.ts';
 import { skipBecause } from '../../skip-because.ts';
 import { PODS_PATH, run } from '../cluster.ts';
 import { eventually, insist } from '../small-zone.ts';

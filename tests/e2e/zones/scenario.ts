@@ -3,7 +3,7 @@
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { HANG_MS } from '../../patience.ts';
+import { HANG_MS } from '../../timeouts.ts';
 import { sandboxTrouble, tryInside } from '../../torture/sandbox.ts';
 import { NAT_PROBE } from '../nat/network.ts';
 import type { Scenario } from './default-flags.ts';

@@ -1,7 +1,7 @@
 // Steps of the scenarios with zones in network namespaces.
 
 import { setTimeout as delay } from 'node:timers/promises';
-import { HANG_MS } from '../../patience.ts';
+import { HANG_MS } from '../../timeouts.ts';
 import type { NatPeer } from '../nat/peers.ts';
 
 const ASK_AGAIN_MS = 200;

@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { encodeGossip } from '../../../mesh/gossip-message.ts';
-import { parseHostPort } from '../../../mesh/libp2p/host-ports.ts';
+import { parseHostPort } from '../../../mesh/libp2p/multiaddrs.ts';
 import { MEMBER_PROTOCOL } from '../../../mesh/libp2p/member-handshake.ts';
 import { join } from './libp2p-peers.ts';
 import type { TestPeer } from './libp2p-peers.ts';

@@ -11,7 +11,7 @@ import { createLibp2p } from 'libp2p';
 import { generateIdentity } from '../../../mesh/index.ts';
 import type { Identity } from '../../../mesh/index.ts';
 import { createFramedStream } from '../../../mesh/libp2p/framed-stream.ts';
-import { parseHostPort, toMultiaddr } from '../../../mesh/libp2p/host-ports.ts';
+import { parseHostPort, toMultiaddr } from '../../../mesh/libp2p/multiaddrs.ts';
 import { laneProtocol } from '../../../mesh/libp2p/links.ts';
 import { introduce, MEMBER_PROTOCOL } from '../../../mesh/libp2p/member-handshake.ts';
 import { libp2pKey } from '../../../mesh/libp2p/peer-ids.ts';

@@ -50,7 +50,7 @@ import type {
   RingLogger,
 } from '../../../runtime/index.ts';
 import { createOwnTime } from '../../own-time.ts';
-import { HANG_MS } from '../../patience.ts';
+import { HANG_MS } from '../../timeouts.ts';
 
 const DAY_MS = 86_400_000;
 const LOOK_AGAIN_MS = 5;
@@ -59,7 +59,7 @@ const LOOK_AGAIN_MS = 5;
 export const clock = createOwnTime();
 export const random = createSystemRandom();
 
-/** What actors/zone/admission does over the log, in memory. */
+/** What actors/zone/pki does over the log, in memory. */
 export interface TestAuthority {
   readonly keys: AuthorityKeys;
   readonly cluster: string;

@@ -1,10 +1,10 @@
 // Links over libp2p on loopback: on demand, through a third peer, and from one way to a better one.
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
-import { diagnose } from '../../../actors/node/doctor/diagnosis.ts';
-import type { Diagnosis } from '../../../actors/node/doctor/diagnosis.ts';
-import { doctorActor, doctorProtocol } from '../../../actors/node/doctor/doctor-actor.ts';
-import { examine } from '../../../actors/node/doctor/examination.ts';
+import { diagnose } from '../../../actors/node/health/diagnosis.ts';
+import type { Diagnosis } from '../../../actors/node/health/diagnosis.ts';
+import { doctorActor, doctorProtocol } from '../../../actors/node/health/doctor-actor.ts';
+import { examine } from '../../../actors/node/health/examination.ts';
 import type { LinkReport } from '../../../mesh/index.ts';
 import type { Actor, ActorRef } from '../../../runtime/index.ts';
 import { formatAddress } from '../../../runtime/index.ts';

@@ -6,7 +6,7 @@ import { generateIdentity } from '../../../mesh/index.ts';
 import type { Identity } from '../../../mesh/index.ts';
 import { createGreetedStream } from '../../../mesh/libp2p/greeted-stream.ts';
 import type { GreetedStream } from '../../../mesh/libp2p/greeted-stream.ts';
-import { parseHostPort, toMultiaddr } from '../../../mesh/libp2p/host-ports.ts';
+import { parseHostPort, toMultiaddr } from '../../../mesh/libp2p/multiaddrs.ts';
 import { createDialOnlyNode } from '../../../mesh/libp2p/node.ts';
 import { libp2pKey } from '../../../mesh/libp2p/peer-ids.ts';
 import { RELAY_PROTOCOLS } from '../../../mesh/libp2p/relay.ts';

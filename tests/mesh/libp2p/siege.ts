@@ -6,7 +6,7 @@ import { runInNewContext } from 'node:vm';
 import { generateIdentity } from '../../../mesh/index.ts';
 import type { Actor } from '../../../runtime/index.ts';
 import { formatAddress } from '../../../runtime/index.ts';
-import { HANG_MS } from '../../patience.ts';
+import { HANG_MS } from '../../timeouts.ts';
 import { createPacedClock } from '../paced-clock.ts';
 import { clock, createTestAuthority, join, startPeer, until } from './libp2p-peers.ts';
 import type { TestAuthority, TestPeer } from './libp2p-peers.ts';

@@ -3,8 +3,8 @@
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
-import { EXPRESS_BYTE } from '../../../mesh/express/tls-channel.ts';
-import { parseHostPort } from '../../../mesh/libp2p/host-ports.ts';
+import { EXPRESS_BYTE } from '../../../mesh/dedicated/tls-channel.ts';
+import { parseHostPort } from '../../../mesh/libp2p/multiaddrs.ts';
 
 /** A connection of a lane through this port. */
 export interface Watched {

@@ -1,8 +1,8 @@
 // The five rules that make charters safe, each left out once by changing what passes between the parts.
 
 import type { Transaction } from '../../../consensus/index.ts';
-import { charterKey, charterOf } from '../../../actors/objects/zones/charter.ts';
-import { silentPrefix } from '../../../actors/objects/zones/home.ts';
+import { charterKey, charterOf } from '../../../actors/objects/federation/charter.ts';
+import { silentPrefix } from '../../../actors/objects/federation/home-zone.ts';
 import type { NextCharter } from '../../../actors/zone/federation/charter/next-charter.ts';
 import type { VoteRequest } from '../../../actors/zone/federation/charter/vote.ts';
 import type { LeaseAnswer } from '../../../actors/zone/federation/charter/zone-lease.ts';

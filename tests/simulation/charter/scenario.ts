@@ -2,7 +2,7 @@
 //
 //   judges   one charter a version; never two zones at once that are surely the home of one namespace
 
-import type { Charter } from '../../../actors/objects/zones/charter.ts';
+import type { Charter } from '../../../actors/objects/federation/charter.ts';
 import type { Wish } from '../../../actors/zone/federation/charter/next-charter.ts';
 import {
   createSeededRandom,

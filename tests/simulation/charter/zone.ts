@@ -1,11 +1,11 @@
 // One simulated zone: the production code decides, its log is in memory, and any of its peers may answer.
 
-import { charterKey, charterOf } from '../../../actors/objects/zones/charter.ts';
-import type { Charter } from '../../../actors/objects/zones/charter.ts';
-import { givenBy, heardKey, homeRight } from '../../../actors/objects/zones/home.ts';
+import { charterKey, charterOf } from '../../../actors/objects/federation/charter.ts';
+import type { Charter } from '../../../actors/objects/federation/charter.ts';
+import { givenBy, heardKey, homeRight } from '../../../actors/objects/federation/home-zone.ts';
 import { beginRound, hear } from '../../../actors/zone/federation/charter/charter-change.ts';
 import type { Round, Step } from '../../../actors/zone/federation/charter/charter-change.ts';
-import { giving } from '../../../actors/zone/federation/charter/given-homes.ts';
+import { giving } from '../../../actors/zone/federation/charter/home-handover.ts';
 import { stampOf } from '../../../actors/zone/federation/charter/lineage.ts';
 import type { Stamp } from '../../../actors/zone/federation/charter/lineage.ts';
 import { nextCharter } from '../../../actors/zone/federation/charter/next-charter.ts';

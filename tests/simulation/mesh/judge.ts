@@ -1,6 +1,6 @@
 // What can be found wrong in a run of a mesh world.
 
-import type * as judging from '../judge.ts';
+import type * as judging from '../verdict.ts';
 
 export const checks = [
   'false death',

@@ -10,7 +10,7 @@ import type { LogLine, SimulatedPeer, Simulation } from '../../../runtime/index.
 import { createBeliefs } from './beliefs.ts';
 import type { Beliefs, StampKind } from './beliefs.ts';
 import { createFastSigner } from './fast-signer.ts';
-import { createJudge } from '../judge.ts';
+import { createJudge } from '../verdict.ts';
 import type { Check, Judge } from './judge.ts';
 import { createMeshNetwork } from './network.ts';
 import type { MeshNetwork } from './network.ts';

@@ -1,6 +1,6 @@
 // What can be found wrong in a run of a zone.
 
-import type * as judging from '../judge.ts';
+import type * as judging from '../verdict.ts';
 
 export const checks = [
   'election safety',

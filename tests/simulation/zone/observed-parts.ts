@@ -1,7 +1,7 @@
 // The parts of a replica with somebody looking on: everything it says, stores and applies is judged on its way.
 
 import type { SnapshotChunks } from '../../../consensus/log/log-storage.ts';
-import type { ReplicaParts } from '../../../consensus/replica/replica-parts.ts';
+import type { ReplicaParts } from '../../../consensus/replica/replica-dependencies.ts';
 import { recoveredAs, restartBegins, restartEnds, writeBegins, writeEnds } from './durable-log.ts';
 import { durableOf, judgeReady, judgeRecovery } from './log-facts.ts';
 import type { LifeOfRaft, LogFacts } from './log-facts.ts';

@@ -2,8 +2,8 @@
 
 import type { Store } from '../../../consensus/index.ts';
 import type { Disk } from '../../../consensus/log/disk.ts';
-import { replicaParts } from '../../../consensus/replica/replica-parts.ts';
-import type { ReplicaParts } from '../../../consensus/replica/replica-parts.ts';
+import { replicaParts } from '../../../consensus/replica/replica-dependencies.ts';
+import type { ReplicaParts } from '../../../consensus/replica/replica-dependencies.ts';
 import type { ReplicaId } from '../../../consensus/raft/types.ts';
 import type { Applied, StateMachine } from '../../../consensus/store/state-machine.ts';
 import { createSimulation } from '../../../runtime/index.ts';
@@ -14,7 +14,7 @@ import { registerModel } from '../../linearizability/register-model.ts';
 import { counterKey, startClients } from './clients.ts';
 import type { ClientCounts, ClientOperation, Clients } from './clients.ts';
 import { converge } from './healing.ts';
-import { createJudge } from '../judge.ts';
+import { createJudge } from '../verdict.ts';
 import type { Check, Judge, Wrong } from './judge.ts';
 import { createLeaseHolders } from './lease-holders.ts';
 import type { LeaseHolders } from './lease-holders.ts';

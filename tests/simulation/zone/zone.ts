@@ -6,7 +6,7 @@
 import { isFenced } from '../../../consensus/replica/fence.ts';
 import { openZoneLog } from '../../../consensus/replica/open-zone-log.ts';
 import type { ZoneLog } from '../../../consensus/replica/open-zone-log.ts';
-import type { ReplicaParts } from '../../../consensus/replica/replica-parts.ts';
+import type { ReplicaParts } from '../../../consensus/replica/replica-dependencies.ts';
 import { isDiskFull } from '../../../consensus/log/disk.ts';
 import type { Disk } from '../../../consensus/log/disk.ts';
 import { createActorSystem, createRingLogger, parseAddress } from '../../../runtime/index.ts';

@@ -1,8 +1,8 @@
 // A pod with a claim runs where its data is, and in no other zone.
 
 import assert from 'node:assert/strict';
-import { charterKey, charterOf, sharingOf } from '../../../actors/objects/zones/charter.ts';
-import { sharesKey, sharesOf } from '../../../actors/objects/zones/zone-records.ts';
+import { charterKey, charterOf, sharingOf } from '../../../actors/objects/federation/charter.ts';
+import { sharesKey, sharesOf } from '../../../actors/objects/federation/zone-records.ts';
 import { APPS, CLAIMS, claimSpec, job, JOBS, openShop, PLACEMENTS, workload } from './shop.ts';
 import type { Shop } from './shop.ts';
 

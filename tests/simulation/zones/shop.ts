@@ -2,13 +2,13 @@
 
 import assert from 'node:assert/strict';
 import { isPodActive, isPodReady } from '../../../actors/kinds/pod/pod-status.ts';
-import { formatBehalf } from '../../../actors/objects/behalf.ts';
-import { sharingOf } from '../../../actors/objects/zones/charter.ts';
-import { withDrained } from '../../../actors/peer/resources/skein-evacuations.ts';
+import { formatBehalf } from '../../../actors/objects/store/write-origin.ts';
+import { sharingOf } from '../../../actors/objects/federation/charter.ts';
+import { withDrained } from '../../../actors/peer/federation/evacuation-resource.ts';
 import type { Operation } from '../../../consensus/index.ts';
 import { call } from '../api-client.ts';
 import type { ApiAnswer, ApiCall } from '../api-client.ts';
-import { raiseZones } from '../tied-zones.ts';
+import { raiseZones } from '../federated-zones.ts';
 
 export const CLAIMS = '/api/v1/namespaces/shop/persistentvolumeclaims';
 export const APPS = '/apis/apps/v1/namespaces/shop';

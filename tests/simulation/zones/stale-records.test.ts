@@ -1,10 +1,10 @@
 // Records that are keyed by a name end with their object, and never apply to a later one of that name.
 
 import assert from 'node:assert/strict';
-import { sharingOf, zonesPrefix } from '../../../actors/objects/zones/charter.ts';
-import { originKey } from '../../../actors/objects/zones/origins.ts';
-import { acceptedKey } from '../../../actors/zone/federation/following/finding.ts';
-import { rangeOf } from '../../../actors/zone/federation/following/told-keys.ts';
+import { sharingOf, zonesPrefix } from '../../../actors/objects/federation/charter.ts';
+import { originKey } from '../../../actors/objects/federation/mirror-origins.ts';
+import { acceptedKey } from '../../../actors/zone/federation/mirroring/mirror-conflict.ts';
+import { rangeOf } from '../../../actors/zone/federation/mirroring/published-keys.ts';
 import { APPS, job, JOBS, openShop, PLACEMENTS, workload } from './shop.ts';
 import type { Shop } from './shop.ts';
 

@@ -3,7 +3,7 @@
 import type { Random } from '../../../runtime/index.ts';
 import { pick } from '../../../runtime/index.ts';
 import { call } from '../api-client.ts';
-import type { TiedZones } from '../tied-zones.ts';
+import type { TiedZones } from '../federated-zones.ts';
 
 const PAUSE_MS = 2_000;
 

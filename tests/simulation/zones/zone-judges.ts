@@ -1,11 +1,11 @@
 // What must hold among zones, looked at during a run and at its end.
 
-import { charterKey } from '../../../actors/objects/zones/charter.ts';
-import type { Charter } from '../../../actors/objects/zones/charter.ts';
+import { charterKey } from '../../../actors/objects/federation/charter.ts';
+import type { Charter } from '../../../actors/objects/federation/charter.ts';
 import type { KindName } from '../../../actors/kinds/kinds.ts';
 import type { Cluster } from '../cluster.ts';
-import type { Judge } from '../judge.ts';
-import type { TiedZones } from '../tied-zones.ts';
+import type { Judge } from '../verdict.ts';
+import type { TiedZones } from '../federated-zones.ts';
 
 export type ZoneCheck = 'charter' | 'deletion' | 'lost write' | 'not healed' | 'noise' | 'failure';
 

@@ -3,10 +3,10 @@
 import type { LogLine } from '../../../runtime/index.ts';
 import { call } from '../api-client.ts';
 import type { ApiCall } from '../api-client.ts';
-import { createJudge } from '../judge.ts';
-import type { Wrong } from '../judge.ts';
-import { raiseZones } from '../tied-zones.ts';
-import type { TiedZones } from '../tied-zones.ts';
+import { createJudge } from '../verdict.ts';
+import type { Wrong } from '../verdict.ts';
+import { raiseZones } from '../federated-zones.ts';
+import type { TiedZones } from '../federated-zones.ts';
 import { startZoneClients } from './zone-clients.ts';
 import { judgeNotes, unmetOf, watchZones } from './zone-judges.ts';
 import type { ZoneCheck } from './zone-judges.ts';

@@ -2,7 +2,7 @@
 
 import type { Random } from '../../../runtime/index.ts';
 import { pick } from '../../../runtime/index.ts';
-import type { TiedZones } from '../tied-zones.ts';
+import type { TiedZones } from '../federated-zones.ts';
 
 const zoneFaults = ['link', 'one-way', 'island', 'blackout', 'crash'] as const;
 

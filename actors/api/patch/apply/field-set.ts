@@ -3,7 +3,7 @@
 //   element   f:NAME a field or map key, k:{JSON} an item by its keys, v:JSON an item by its value, i:N by its place
 //   member    the path that ends here is in the set; FieldsV1 says so with "." where there is more below
 
-import { memoized } from '../../../kinds/values/bounded-cache.ts';
+import { memoized } from '../../../values/bounded-cache.ts';
 
 /** Immutable, so parts can be shared. */
 export interface FieldSet {

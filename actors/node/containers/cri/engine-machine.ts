@@ -2,7 +2,7 @@
 
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { isUnified } from '../keeper/control-group.ts';
+import { isUnified } from '../keeper/cgroup.ts';
 import type { EngineMachine } from './container-request.ts';
 
 /** The same files that Kubernetes hides. */

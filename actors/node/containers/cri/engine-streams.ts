@@ -12,7 +12,7 @@ import {
   SkeinError,
 } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
-import type { ExecOptions, ExecSession } from '../../../objects/pod-streams.ts';
+import type { ExecOptions, ExecSession } from '../../../objects/containers/pod-streams.ts';
 import { connectSpdy } from '../../../objects/spdy/spdy-connection.ts';
 import type { SpdyClient } from '../../../objects/spdy/spdy-connection.ts';
 import type { CommandEnd } from '../driver/container-driver.ts';

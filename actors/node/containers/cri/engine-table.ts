@@ -16,7 +16,7 @@ import type { Container } from './messages.generated.ts';
 import type { PodFences } from './pod-fences.ts';
 import type { PodGroups } from './pod-groups.ts';
 import { LABEL } from './sandbox-config.ts';
-import { askEach } from './questions.ts';
+import { askEach } from './concurrent-queries.ts';
 import { createSandboxTable } from './sandbox-table.ts';
 import type { SandboxTable } from './sandbox-table.ts';
 

@@ -17,7 +17,7 @@ import { askToStop } from './container-stop.ts';
 import type { EnginePart } from './engine-part.ts';
 import type { HeldContainer } from './engine-table.ts';
 import { withImagesMounted } from './image-mounts.ts';
-import { givesDevices } from './pod-demands.ts';
+import { givesDevices } from './required-features.ts';
 import type { GracefulStop } from '../driver/graceful-stop.ts';
 import type { FencedStop } from './fence/fence-files.ts';
 import type { PodIds } from './pod-fences.ts';

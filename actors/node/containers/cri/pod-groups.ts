@@ -4,13 +4,7 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { createSingleFlight, ok } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
-import {
-  cpuWeightOf,
-  hasGroup,
-  memoryKills,
-  removeGroup,
-  weighGroup,
-} from '../keeper/control-group.ts';
+import { cpuWeightOf, hasGroup, memoryKills, removeGroup, weighGroup } from '../keeper/cgroup.ts';
 import { PODS_CGROUP, systemdPathOf, systemdSliceOf } from '../manifest/pod-cgroup.ts';
 import type { CriClient } from './cri-client.ts';
 

@@ -12,7 +12,7 @@ import type { PodConfig } from '../driver/pod-config.ts';
 import type { EnginePart } from './engine-part.ts';
 import { killContained } from './fence/pod-processes.ts';
 import { idsOf } from './pod-containers.ts';
-import { handlerName, meetsDemands } from './pod-demands.ts';
+import { handlerName, meetsDemands } from './required-features.ts';
 import { podLogDirectory, sandboxConfig } from './sandbox-config.ts';
 import type { WithSandboxImage } from './sandbox-image.ts';
 import type { HeldSandbox } from './sandbox-table.ts';

@@ -8,13 +8,13 @@
 
 import { ok } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
-import { isIpv4, isIpv6 } from '../../../kinds/values/ip-addresses.ts';
+import { isIpv4, isIpv6 } from '../../../values/ip-addresses.ts';
 import type { PodSandbox } from '../driver/container-driver.ts';
 import type { PodConfig } from '../driver/pod-config.ts';
 import type { CriClient } from './cri-client.ts';
 import { milliseconds } from './engine-status.ts';
 import type { PodSandbox as EngineSandbox, PodSandboxStatus } from './messages.generated.ts';
-import { askEach } from './questions.ts';
+import { askEach } from './concurrent-queries.ts';
 import { podConfigOf } from './sandbox-config.ts';
 
 export interface HeldSandbox {

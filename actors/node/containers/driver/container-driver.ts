@@ -4,7 +4,7 @@
 //                                        \-- stopContainer --/         stopPod (ends all of it)
 
 import type { Duplex } from 'node:stream';
-import type { ExecOptions, ExecSession } from '../../../objects/pod-streams.ts';
+import type { ExecOptions, ExecSession } from '../../../objects/containers/pod-streams.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import type { ContainerConfig, ContainerResources } from './container-config.ts';
 import type { ImageStore } from '../../../objects/images/image-store.ts';

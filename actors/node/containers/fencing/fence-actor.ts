@@ -8,7 +8,7 @@ import { speaks } from '../../../../consensus/index.ts';
 import { failed, ok, SkeinError, unreachable } from '../../../../runtime/index.ts';
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import { extensionKey, fenceKey, isUnfenced, leaseKeys } from '../../../kinds/pod/single-writer.ts';
-import { evictionPolicy } from '../../../objects/eviction-policy.ts';
+import { evictionPolicy } from '../../../objects/replication/eviction-policy.ts';
 import {
   commitUnfenced,
   leasedWriters,

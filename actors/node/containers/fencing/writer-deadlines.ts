@@ -19,10 +19,10 @@ import {
 import type { Objects } from '../../../objects/objects.ts';
 import { writesToMovableVolume } from '../../../objects/pod-admission/volume-writer.ts';
 import { localVolumesOf } from '../../../objects/storage/local-claims.ts';
-import { isProvisionedHere } from '../../../objects/volume-claims.ts';
+import { isProvisionedHere } from '../../../objects/storage/volume-claims.ts';
 import type { ContainerDriver } from '../driver/container-driver.ts';
 import type { StopHook } from '../driver/graceful-stop.ts';
-import { graceMsOf } from '../pod/pod-life.ts';
+import { graceMsOf } from '../pod/pod-state.ts';
 import { lookTarget } from '../pod/prober.ts';
 import type { HeldLease, LeaseSource } from './writer-lease.ts';
 

@@ -9,8 +9,8 @@ import {
   isExemptFromLease,
   leaseKeys,
 } from '../../../kinds/pod/single-writer.ts';
-import { evictionPolicy } from '../../../objects/eviction-policy.ts';
-import { graceMsOf } from '../pod/pod-life.ts';
+import { evictionPolicy } from '../../../objects/replication/eviction-policy.ts';
+import { graceMsOf } from '../pod/pod-state.ts';
 import { leasedWriters, setDeadline, uidOf, writersHere } from './writer-deadlines.ts';
 import type { FenceArgs } from './writer-deadlines.ts';
 import { heldLease, ownLeaseId, putLease, RESTART_LEASE_MS, takeLease } from './writer-lease.ts';

@@ -9,7 +9,7 @@
 import type { Lease, Store, StoreView } from '../../../../consensus/index.ts';
 import { failed, ok, SkeinError, wait } from '../../../../runtime/index.ts';
 import type { Clock, Logger, Result } from '../../../../runtime/index.ts';
-import type { RecordRule } from '../../../objects/proposed-writes.ts';
+import type { RecordRule } from '../../../objects/store/proposed-writes.ts';
 import { extensionKey, fenceKey, leaseKeys } from '../../../kinds/pod/single-writer.ts';
 import type { FenceHolder } from '../../../kinds/pod/single-writer.ts';
 

@@ -4,8 +4,8 @@ import { spawn } from 'node:child_process';
 import type { ChildProcess, SpawnOptions } from 'node:child_process';
 import { accessSync, constants, statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { withScore } from '../../../objects/processes/oom-score.ts';
-import { inGroup, makeGroup } from './control-group.ts';
+import { withScore } from '../../../objects/containers/processes/oom-score.ts';
+import { inGroup, makeGroup } from './cgroup.ts';
 import type { ProcessConfig, ProcessRights } from './keeper-protocol.ts';
 
 /** A program of util-linux that can set what Node's spawn cannot. */

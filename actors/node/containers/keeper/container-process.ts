@@ -16,7 +16,7 @@ import { createAttachments } from './attachments.ts';
 import type { Attachment, AttachedOutput } from './attachments.ts';
 import { closePipes } from './container-pipes.ts';
 import type { ContainerPipes } from './container-pipes.ts';
-import { memoryKills, removeGroup } from './control-group.ts';
+import { memoryKills, removeGroup } from './cgroup.ts';
 import { runBeside } from './first-process.ts';
 import type { Ending, FirstProcess } from './first-process.ts';
 import type { KeeperConfig, ProcessConfig } from './keeper-protocol.ts';

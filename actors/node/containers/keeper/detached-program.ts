@@ -6,7 +6,10 @@ import { closeSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
-import { KEEPER_SCORE, spawnUnprotected } from '../../../objects/processes/peer-protection.ts';
+import {
+  KEEPER_SCORE,
+  spawnUnprotected,
+} from '../../../objects/containers/processes/peer-protection.ts';
 
 /**
  * These options of Node keep the program's own memory near 7 MB. They are in its environment, because a single

@@ -8,7 +8,7 @@ import type { GracefulStop } from '../driver/graceful-stop.ts';
 import type { Attachment } from './attachments.ts';
 import { outputTo, takeInput } from './attached-connection.ts';
 import { createDeadline, sinceBootMs } from './deadline.ts';
-import { createFuse, wasFuseLit } from './fuse.ts';
+import { createFuse, wasFuseLit } from './watchdog.ts';
 import { createInstances } from './instances.ts';
 import { createLineReader, KEEPER_VERSION } from './keeper-protocol.ts';
 import type {

@@ -13,7 +13,7 @@ import type { ObjectView } from '../../../objects/objects.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { lastingContainers } from '../../../kinds/pod/lasting-containers.ts';
 import { isMarkedSingleWriter } from '../../../kinds/pod/single-writer.ts';
-import { hasRuntimeClass, runtimeHandlerOf } from '../../../objects/runtime-handler.ts';
+import { hasRuntimeClass, runtimeHandlerOf } from '../../../objects/containers/runtime-handler.ts';
 import type { ContainerConfig, Mount } from '../driver/container-config.ts';
 import type { PodSandbox } from '../driver/container-driver.ts';
 import { containerCommand } from './container-environment.ts';
@@ -28,7 +28,7 @@ import { cgroupParentOf } from './pod-cgroup.ts';
 import { dnsConfigOf } from './pod-dns.ts';
 import type { ClusterDns } from './pod-dns.ts';
 import { kernelHostname } from './pod-hostname.ts';
-import { graceMsOf } from '../pod/pod-life.ts';
+import { graceMsOf } from '../pod/pod-state.ts';
 import { declaredPorts } from '../pod/prober.ts';
 
 /** The facts about its node that a pod may need. */

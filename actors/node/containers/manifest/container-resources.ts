@@ -4,7 +4,7 @@ import type { Container } from 'kubernetes-types/core/v1.d.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { podLevelResources, podRequests } from '../../../kinds/pod/pod-requests.ts';
 import { qosClassOf } from '../../../kinds/pod/pod-status.ts';
-import { quantityMillis, quantityUnits } from '../../../kinds/values/quantity.ts';
+import { quantityMillis, quantityUnits } from '../../../values/quantity.ts';
 import type { ContainerResources } from '../driver/container-config.ts';
 
 /** The facts about the machine that are needed here. */

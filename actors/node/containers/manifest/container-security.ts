@@ -9,7 +9,7 @@ import { APPARMOR_ANNOTATION, notedProfile } from '../../../kinds/pod/apparmor-a
 import type { ContainerSecurity, SelinuxLabel } from '../driver/container-config.ts';
 import type { HeldImage } from '../../../objects/images/image-store.ts';
 import type { PodSecurity } from '../driver/pod-config.ts';
-import { containersOf } from '../pod/pod-life.ts';
+import { containersOf } from '../pod/pod-state.ts';
 
 /** The directory of the machine's seccomp profiles for pods. */
 const SECCOMP_DIRECTORY = '/var/lib/skein/seccomp';

@@ -1,7 +1,7 @@
 // The contents of a pod's /etc/hosts. Pure.
 
 import type { Stored } from '../../../kinds/kinds.ts';
-import { withoutLeadingZeros } from '../../../kinds/values/ip-addresses.ts';
+import { withoutLeadingZeros } from '../../../values/ip-addresses.ts';
 import type { PodNode } from './container-plan.ts';
 import { domainNameOf, hostnameOf } from './pod-hostname.ts';
 

@@ -1,7 +1,7 @@
 // The contents of a pod's resolv.conf, from its dnsPolicy and dnsConfig. Pure.
 
 import type { Stored } from '../../../kinds/kinds.ts';
-import { withoutLeadingZeros } from '../../../kinds/values/ip-addresses.ts';
+import { withoutLeadingZeros } from '../../../values/ip-addresses.ts';
 import type { DnsConfig } from '../driver/pod-config.ts';
 
 /** The DNS server for cluster names, and the cluster's domain. */

@@ -4,8 +4,8 @@ import type { Container, ResourceFieldSelector } from 'kubernetes-types/core/v1.
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
-import { parseQuantity } from '../../../kinds/values/quantity.ts';
-import { specOf } from '../pod/pod-life.ts';
+import { parseQuantity } from '../../../values/quantity.ts';
+import { specOf } from '../pod/pod-state.ts';
 
 /** The node's allocatable resources, which replace missing limits. */
 export type Allocatable = Readonly<Record<string, string>>;

@@ -1,7 +1,7 @@
 // The environment variables that describe Services, such as `WEB_SERVICE_HOST`. Pure.
 
 import type { Service } from 'kubernetes-types/core/v1.d.ts';
-import { API_SERVICE } from '../../../objects/cluster-addresses.ts';
+import { API_SERVICE } from '../../../objects/routing/cluster-addresses.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 

@@ -6,7 +6,10 @@ import { writeFile } from 'node:fs/promises';
 import { totalmem } from 'node:os';
 import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
-import { SERVICE_UNIT, serviceGroup } from '../../../objects/processes/peer-protection.ts';
+import {
+  SERVICE_UNIT,
+  serviceGroup,
+} from '../../../objects/containers/processes/peer-protection.ts';
 import { PODS_CGROUP, systemdPathOf } from '../manifest/pod-cgroup.ts';
 import { podsMemoryLimit } from './memory-reservation.ts';
 import type { MemoryBudget, PodsMemory } from './memory-reservation.ts';

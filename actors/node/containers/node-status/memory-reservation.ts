@@ -1,6 +1,6 @@
 // Reserves memory for the peer by the size of the zone's state, and decides the memory limit of all pods together. Pure.
 
-import { quantityUnits } from '../../../kinds/values/quantity.ts';
+import { quantityUnits } from '../../../values/quantity.ts';
 import { keptFree } from '../pressure/thresholds.ts';
 import type { Machine } from './node-object.ts';
 

@@ -3,7 +3,7 @@
 import { spawnSync } from 'node:child_process';
 import { availableParallelism, cpus, freemem, totalmem } from 'node:os';
 import { existsSync, readdirSync, readFileSync, statfsSync } from 'node:fs';
-import { bytesQuantity } from '../../../kinds/values/quantity.ts';
+import { bytesQuantity } from '../../../values/quantity.ts';
 import { BASE_RESERVATION_BYTES } from './memory-reservation.ts';
 import type { Amounts } from './node-object.ts';
 import type { Signal } from '../pressure/signals.ts';

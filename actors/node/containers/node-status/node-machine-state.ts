@@ -3,9 +3,13 @@
 import { readFileSync } from 'node:fs';
 import { stat, statfs } from 'node:fs/promises';
 import { totalmem } from 'node:os';
-import type { DiskState, MachineState, ReadMachineState } from '../../../objects/machine-state.ts';
+import type {
+  DiskState,
+  MachineState,
+  ReadMachineState,
+} from '../../../objects/containers/machine-state.ts';
 import type { ImageStore } from '../../../objects/images/image-store.ts';
-import { ownMemoryInUse } from '../keeper/control-group.ts';
+import { ownMemoryInUse } from '../keeper/cgroup.ts';
 import { podsMemoryLeft } from './memory-cgroups.ts';
 import { availableMemory, cpuTimes, memoryLimit } from './node-capacity.ts';
 

@@ -3,10 +3,10 @@
 import type { Node, Taint } from 'kubernetes-types/core/v1.d.ts';
 import { findCondition } from '../../../kinds/meta/conditions.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
-import { bytesQuantity } from '../../../kinds/values/quantity.ts';
-import { LOCAL_STORAGE_KEY } from '../../../objects/volume-claims.ts';
-import { RESERVED_KEY } from '../../../objects/network/reserved-addresses.ts';
-import { PRICE_KEY } from '../../../objects/node-price.ts';
+import { bytesQuantity } from '../../../values/quantity.ts';
+import { LOCAL_STORAGE_KEY } from '../../../objects/storage/volume-claims.ts';
+import { RESERVED_KEY } from '../../../objects/routing/reserved-addresses.ts';
+import { PRICE_KEY } from '../../../objects/scheduling/node-price.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { advertised, withPressures } from './node-report.ts';
 

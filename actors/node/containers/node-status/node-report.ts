@@ -3,8 +3,11 @@
 import type { ContainerImage, Node, NodeCondition, Taint } from 'kubernetes-types/core/v1.d.ts';
 import { withCondition, withoutCondition } from '../../../kinds/meta/conditions.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
-import { INGRESS_CONDITION, standingCondition } from '../../../objects/ingress/ingress-standing.ts';
-import type { IngressStanding } from '../../../objects/ingress/ingress-standing.ts';
+import {
+  INGRESS_CONDITION,
+  standingCondition,
+} from '../../../objects/ingress/ingress-readiness.ts';
+import type { IngressStanding } from '../../../objects/ingress/ingress-readiness.ts';
 import type { HeldImage } from '../../../objects/images/image-store.ts';
 import type { Pressure } from '../pressure/signals.ts';
 

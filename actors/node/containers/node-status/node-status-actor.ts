@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { unreachable } from '../../../../runtime/index.ts';
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
-import type { IngressStanding } from '../../../objects/ingress/ingress-standing.ts';
+import type { IngressStanding } from '../../../objects/ingress/ingress-readiness.ts';
 import type { Objects } from '../../../objects/objects.ts';
 import type { ContainerDriver } from '../driver/container-driver.ts';
 import { reportedNode } from './node-report.ts';

@@ -1,7 +1,7 @@
 // Allocates the loopback addresses of a peer's pods: a /24 of 127.64.0.0/10 that no other peer of the zone has.
 
 import type { StoreView } from '../../../../consensus/index.ts';
-import type { RecordRule } from '../../../objects/proposed-writes.ts';
+import type { RecordRule } from '../../../objects/store/proposed-writes.ts';
 import { hash32 } from '../../../kinds/values/stable-hash.ts';
 
 /** The ranges from 127.64.0.0/24 to 127.127.255.0/24. */

@@ -4,7 +4,7 @@ import type { Store } from '../../../../consensus/index.ts';
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import { podRequests } from '../../../kinds/pod/pod-requests.ts';
 import { isPodTerminal } from '../../../kinds/pod/pod-status.ts';
-import { quantityUnits } from '../../../kinds/values/quantity.ts';
+import { quantityUnits } from '../../../values/quantity.ts';
 import type { Objects } from '../../../objects/objects.ts';
 import { allocatableMemory, memoryBudget } from './memory-reservation.ts';
 import type { MemoryBudget } from './memory-reservation.ts';

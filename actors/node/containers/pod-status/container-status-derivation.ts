@@ -6,8 +6,8 @@ import { timestamp } from '../../../kinds/meta/meta.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { ContainerExit } from '../driver/container-driver.ts';
 import { waitToRestart } from '../pod/container-steps.ts';
-import { isReady, isSetUp, isStarted, specOf } from '../pod/pod-life.ts';
-import type { ContainerLife, PodLife } from '../pod/pod-life.ts';
+import { isReady, isSetUp, isStarted, specOf } from '../pod/pod-state.ts';
+import type { ContainerLife, PodLife } from '../pod/pod-state.ts';
 import { hasSucceeded, isRestarted } from '../pod/restart-rules.ts';
 
 /** `driver` is the prefix of the containerID: `process://…`. */

@@ -3,8 +3,8 @@
 import type { PodStatus } from 'kubernetes-types/core/v1.d.ts';
 import { isPodTerminal } from '../../../kinds/pod/pod-status.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
-import { isAtRest, isInitialized } from '../pod/pod-life.ts';
-import type { ContainerLife, PodLife } from '../pod/pod-life.ts';
+import { isAtRest, isInitialized } from '../pod/pod-state.ts';
+import type { ContainerLife, PodLife } from '../pod/pod-state.ts';
 import { hasSucceeded } from '../pod/restart-rules.ts';
 
 export type PodPhase = NonNullable<PodStatus['phase']>;

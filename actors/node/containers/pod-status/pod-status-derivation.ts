@@ -6,7 +6,7 @@ import type { Stored } from '../../../kinds/kinds.ts';
 import { containerStatus } from './container-status-derivation.ts';
 import { conditionsOf } from './pod-conditions.ts';
 import { addressesOf } from '../driver/container-driver.ts';
-import type { ContainerRole, PodLife } from '../pod/pod-life.ts';
+import type { ContainerRole, PodLife } from '../pod/pod-state.ts';
 import { phaseOf } from './pod-phase.ts';
 
 /** What the status needs besides the pod's state. */

@@ -11,8 +11,8 @@ import { containerConfigOf } from '../manifest/container-plan.ts';
 import type { ContainerAction } from './container-steps.ts';
 import type { PodEvent } from './pod-events.ts';
 import { managedMounts } from '../manifest/managed-mounts.ts';
-import { specOf } from './pod-life.ts';
-import type { PodLife } from './pod-life.ts';
+import { specOf } from './pod-state.ts';
+import type { PodLife } from './pod-state.ts';
 
 type Start = Extract<ContainerAction, { type: 'start' }>;
 type Launching = Omit<PodArgs, 'found' | 'parent' | 'isEnding'> & { readonly life: PodLife };

@@ -3,7 +3,7 @@
 import { parseImageReference } from '../../../kinds/values/image-reference.ts';
 import type { HeldImage } from '../../../objects/images/image-store.ts';
 import type { WantedImage } from '../manifest/container-images.ts';
-import type { Refusal } from './pod-life.ts';
+import type { Refusal } from './pod-state.ts';
 
 type Problem = Pick<Refusal, 'reason' | 'message'>;
 

@@ -5,9 +5,9 @@ import type { Clock } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { ContainerAction } from './container-steps.ts';
 import type { PodEvent } from './pod-events.ts';
-import { specOf } from './pod-life.ts';
-import type { PodLife } from './pod-life.ts';
-import { problemOf } from './look-outcome.ts';
+import { specOf } from './pod-state.ts';
+import type { PodLife } from './pod-state.ts';
+import { problemOf } from './probe-result.ts';
 import { lookTarget } from './prober.ts';
 import type { Prober } from './prober.ts';
 

@@ -5,9 +5,9 @@ import { abortWithin, unreachable } from '../../../../runtime/index.ts';
 import type { ContainerDriver } from '../driver/container-driver.ts';
 import { runCommand } from '../driver/run-command.ts';
 import { askHealth } from './grpc-health.ts';
-import { lookByHttp } from './http-look.ts';
+import { lookByHttp } from './http-probe.ts';
 import { bracketed } from './prober.ts';
-import type { LookOutcome } from './look-outcome.ts';
+import type { LookOutcome } from './probe-result.ts';
 import type { Prober, ProbeTarget } from './prober.ts';
 
 type TcpTarget = Extract<ProbeTarget, { type: 'tcp' }>;

@@ -11,15 +11,15 @@ import { beginLife } from './pod-adoption.ts';
 import { afterEvent } from './pod-events.ts';
 import type { PodEvent } from './pod-events.ts';
 import { findImage, pullImage } from './pod-images.ts';
-import { graceMsOf, specOf } from './pod-life.ts';
-import type { PodLife } from './pod-life.ts';
+import { graceMsOf, specOf } from './pod-state.ts';
+import type { PodLife } from './pod-state.ts';
 import { decide } from './pod-lifecycle.ts';
 import type { PodAction } from './pod-lifecycle.ts';
-import { newsOfAction, newsOfEvent, newsOfSecrets } from './pod-news.ts';
-import type { PodNews } from './pod-news.ts';
+import { newsOfAction, newsOfEvent, newsOfSecrets } from './event-messages.ts';
+import type { PodNews } from './event-messages.ts';
 import { probeTarget } from './prober.ts';
 import { missingPullSecrets } from './pull-credentials.ts';
-import type { LookOutcome } from './look-outcome.ts';
+import type { LookOutcome } from './probe-result.ts';
 import { withTerminationMessage } from './termination-message.ts';
 
 export type PodMessage =

@@ -2,10 +2,10 @@
 
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { FoundPod } from './pod-adoption.ts';
-import type { PodNews } from './pod-news.ts';
+import type { PodNews } from './event-messages.ts';
 import type { Prober } from './prober.ts';
-import type { StartLine } from './start-line.ts';
-import type { Ending, PodLife } from './pod-life.ts';
+import type { StartLine } from './start-queue.ts';
+import type { Ending, PodLife } from './pod-state.ts';
 import type { ContainerDriver } from '../driver/container-driver.ts';
 import type { PodDevices } from '../devices/pod-devices.ts';
 import type { PodVolumes } from '../volumes/pod-volumes.ts';

@@ -6,11 +6,11 @@ import type { ContainerStatus, PodSandbox } from '../driver/container-driver.ts'
 import { imagePullBackOff, isPullProblem, pullProblem, shownImageId } from './image-policy.ts';
 import type { HeldImage, PulledImage } from '../../../objects/images/image-store.ts';
 import { beginProbes, interrupted, renewed, runOf } from './pod-adoption.ts';
-import { awaitedImage, graceMsOf, specOf } from './pod-life.ts';
-import type { ContainerLife, Ending, HookKind, PodLife, StopOrder } from './pod-life.ts';
+import { awaitedImage, graceMsOf, specOf } from './pod-state.ts';
+import type { ContainerLife, Ending, HookKind, PodLife, StopOrder } from './pod-state.ts';
 import { afterLook } from './probe-state.ts';
 import type { ProbeKind } from './probe-state.ts';
-import type { LookOutcome } from './look-outcome.ts';
+import type { LookOutcome } from './probe-result.ts';
 import { backoffAfterRestart, waitAfterRefusal } from './restart-backoff.ts';
 
 export type PodEvent =

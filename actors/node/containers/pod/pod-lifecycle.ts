@@ -20,8 +20,8 @@ import {
   isStarted,
   newContainer,
   specOf,
-} from './pod-life.ts';
-import type { ContainerLife, Ending, LostSandbox, PodLife, SandboxLife } from './pod-life.ts';
+} from './pod-state.ts';
+import type { ContainerLife, Ending, LostSandbox, PodLife, SandboxLife } from './pod-state.ts';
 import { hasRunItsCourse, hasSucceeded, outlivesSandbox } from './restart-rules.ts';
 
 export type PodAction =

@@ -6,8 +6,8 @@ import { projectedSources } from '../../../kinds/certificates/certificate-kinds.
 import type { PodCertificateProjection } from '../../../kinds/certificates/certificate-kinds.ts';
 import type { KindId, ObjectKey, Stored } from '../../../kinds/kinds.ts';
 import { canonicalJson } from '../../../kinds/values/canonical-json.ts';
-import { claimNamesOf } from '../../../objects/volume-claims.ts';
-import { containersOf } from './pod-life.ts';
+import { claimNamesOf } from '../../../objects/storage/volume-claims.ts';
+import { containersOf } from './pod-state.ts';
 
 /** A reference such as `ConfigMap/NAME`; all are in the pod's namespace. */
 const reference = (kind: KindId, name: string | undefined): string => `${kind}/${name ?? ''}`;

@@ -8,7 +8,7 @@
 //   (first probe after initialDelay)                    `- failure
 
 import type { Probe } from 'kubernetes-types/core/v1.d.ts';
-import type { LookOutcome } from './look-outcome.ts';
+import type { LookOutcome } from './probe-result.ts';
 
 export type ProbeKind = 'startup' | 'readiness' | 'liveness';
 

@@ -5,7 +5,7 @@ import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import { lastingContainers } from '../../../kinds/pod/lasting-containers.ts';
 import type { PodSandbox } from '../driver/container-driver.ts';
-import type { LookOutcome } from './look-outcome.ts';
+import type { LookOutcome } from './probe-result.ts';
 import { timeoutMs } from './probe-state.ts';
 
 export type ProbeTarget =

@@ -3,8 +3,8 @@
 import type { Container } from 'kubernetes-types/core/v1.d.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { RestartRule } from '../../../kinds/pod/restart-validation.ts';
-import { isAtRest, isSetUp, specOf } from './pod-life.ts';
-import type { ContainerLife, PodLife } from './pod-life.ts';
+import { isAtRest, isSetUp, specOf } from './pod-state.ts';
+import type { ContainerLife, PodLife } from './pod-state.ts';
 
 /** The exit code of a container that was killed. */
 export const KILLED = 137;

@@ -3,7 +3,7 @@
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { PodEvent } from './pod-events.ts';
 import type { PodFiles } from '../manifest/pod-files.ts';
-import { specOf } from './pod-life.ts';
+import { specOf } from './pod-state.ts';
 
 /** The same limits as in Kubernetes. */
 const FILE_BYTES = 4_096;

@@ -1,6 +1,6 @@
 // The message of an evicted pod, in the words that Kubernetes' users search for. Pure.
 
-import { formatQuantity } from '../../../kinds/values/quantity.ts';
+import { formatQuantity } from '../../../values/quantity.ts';
 import { requested, resourceOf, usedBy } from './eviction-order.ts';
 import type { Resource, UsingPod } from './eviction-order.ts';
 import type { Signal } from './signals.ts';

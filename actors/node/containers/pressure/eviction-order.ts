@@ -7,7 +7,7 @@
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { podRequests } from '../../../kinds/pod/pod-requests.ts';
-import { quantityUnits } from '../../../kinds/values/quantity.ts';
+import { quantityUnits } from '../../../values/quantity.ts';
 import type { ContainerUsage } from '../driver/container-driver.ts';
 import type { Signal } from './signals.ts';
 

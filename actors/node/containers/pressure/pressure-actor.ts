@@ -7,11 +7,11 @@
 
 import { unreachable } from '../../../../runtime/index.ts';
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
-import type { MachineState, ReadMachineState } from '../../../objects/machine-state.ts';
+import type { MachineState, ReadMachineState } from '../../../objects/containers/machine-state.ts';
 import { excessBytes } from './image-collection.ts';
 import type { ImageRecords } from './image-collection.ts';
-import { chooseVictim, collectImages, findExcess, removeDead } from './relief.ts';
-import type { ReliefParts, Victim } from './relief.ts';
+import { chooseVictim, collectImages, findExcess, removeDead } from './reclaim.ts';
+import type { ReliefParts, Victim } from './reclaim.ts';
 import { pressureOf, readingsOf } from './signals.ts';
 import type { Pressure } from './signals.ts';
 import { assess, DEFAULT_THRESHOLDS, isMemoryLow, NO_PRESSURE } from './thresholds.ts';

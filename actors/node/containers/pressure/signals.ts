@@ -1,6 +1,6 @@
 // The kubelet's eviction signals: what a machine can run short of, and how much is left. Pure.
 
-import type { DiskState, MachineState } from '../../../objects/machine-state.ts';
+import type { DiskState, MachineState } from '../../../objects/containers/machine-state.ts';
 
 export type Signal =
   | 'memory.available'

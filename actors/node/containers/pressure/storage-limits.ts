@@ -1,7 +1,7 @@
 // Decides whether a pod exceeds its limits for local storage: an emptyDir's, a container's or the pod's. Pure.
 
 import type { Stored } from '../../../kinds/kinds.ts';
-import { quantityUnits } from '../../../kinds/values/quantity.ts';
+import { quantityUnits } from '../../../values/quantity.ts';
 import type { ContainerUsage } from '../driver/container-driver.ts';
 import { amountText } from './eviction-message.ts';
 

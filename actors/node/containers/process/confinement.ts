@@ -4,12 +4,12 @@ import { existsSync, readFileSync } from 'node:fs';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Logger, Result } from '../../../../runtime/index.ts';
 import type { ContainerConfig, ContainerResources } from '../driver/container-config.ts';
-import { mayLowerScore } from '../../../objects/processes/oom-score.ts';
-import { claimGroup, hasGroup, makeGroup, weighGroup } from '../keeper/control-group.ts';
+import { mayLowerScore } from '../../../objects/containers/processes/oom-score.ts';
+import { claimGroup, hasGroup, makeGroup, weighGroup } from '../keeper/cgroup.ts';
 import { PODS_CGROUP } from '../manifest/pod-cgroup.ts';
 import type { ProcessRights } from '../keeper/keeper-protocol.ts';
 import { idConflict, privilegedGroupsIn } from './id-conflicts.ts';
-import type { KeptPod, Confinement } from './kept-pod.ts';
+import type { KeptPod, Confinement } from './keeper-pod.ts';
 import { instanceOf } from './pod-directory.ts';
 import { rightsOf } from './process-rights.ts';
 

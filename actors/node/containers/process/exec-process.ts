@@ -7,9 +7,9 @@ import { PassThrough } from 'node:stream';
 import type { Readable } from 'node:stream';
 import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
-import type { ExecOptions, ExecSession } from '../../../objects/pod-streams.ts';
-import { enterGroup } from '../keeper/control-group.ts';
-import { spawnUnprotected } from '../../../objects/processes/peer-protection.ts';
+import type { ExecOptions, ExecSession } from '../../../objects/containers/pod-streams.ts';
+import { enterGroup } from '../keeper/cgroup.ts';
+import { spawnUnprotected } from '../../../objects/containers/processes/peer-protection.ts';
 import { kill } from '../keeper/stray-processes.ts';
 import type { ProcessConfig } from '../keeper/keeper-protocol.ts';
 import {

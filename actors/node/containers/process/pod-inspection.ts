@@ -1,7 +1,7 @@
 // Measures the resources that pods' processes use, and finds those that listen on all addresses.
 
 import type { ContainerUsage, WildcardListener } from '../driver/container-driver.ts';
-import type { KeptPod } from './kept-pod.ts';
+import type { KeptPod } from './keeper-pod.ts';
 import { processesOf, socketInodes, wildcardSockets } from './process-table.ts';
 
 interface Owner {

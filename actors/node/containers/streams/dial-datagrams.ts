@@ -4,7 +4,7 @@ import { createSocket } from 'node:dgram';
 import type { Duplex } from 'node:stream';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
-import { createDatagramStream } from '../../../objects/datagram-stream.ts';
+import { createDatagramStream } from '../../../objects/containers/datagram-stream.ts';
 
 /** Whether anybody is there shows only when there is an answer. */
 export function dialDatagrams(host: string, port: number): Promise<Result<Duplex>> {

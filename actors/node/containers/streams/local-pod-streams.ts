@@ -5,7 +5,7 @@ import { Readable } from 'node:stream';
 import type { Duplex } from 'node:stream';
 import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
-import type { LogOptions, PodStreams, PodTarget } from '../../../objects/pod-streams.ts';
+import type { LogOptions, PodStreams, PodTarget } from '../../../objects/containers/pod-streams.ts';
 import type { ContainerDriver, ContainerStatus } from '../driver/container-driver.ts';
 import { dialDatagrams } from './dial-datagrams.ts';
 import { createLogOutput } from './log-output.ts';

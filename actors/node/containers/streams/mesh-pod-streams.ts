@@ -5,7 +5,11 @@ import type { Duplex } from 'node:stream';
 import type { Member, Mesh } from '../../../../mesh/index.ts';
 import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
-import type { ExecSession, PodStreams, PodTarget } from '../../../objects/pod-streams.ts';
+import type {
+  ExecSession,
+  PodStreams,
+  PodTarget,
+} from '../../../objects/containers/pod-streams.ts';
 import { serveAttach, serveExec, servePlain } from './pod-stream-server.ts';
 import {
   encodeFrame,

@@ -10,7 +10,7 @@ import type {
   LogOptions,
   PodStreams,
   PodTarget,
-} from '../../../objects/pod-streams.ts';
+} from '../../../objects/containers/pod-streams.ts';
 import type { Answer, ExitAnswer } from './stream-frames.ts';
 import { encodeFrame, frameTypes, receiveFrames, sendFrames } from './stream-frames.ts';
 

@@ -4,7 +4,7 @@ import type { Volume } from 'kubernetes-types/core/v1.d.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
-import { claimNameOf, isBoundTo } from '../../../objects/volume-claims.ts';
+import { claimNameOf, isBoundTo } from '../../../objects/storage/volume-claims.ts';
 import type { VolumeSources } from './volume-file.ts';
 
 export interface ClaimPlan {

@@ -2,7 +2,7 @@
 
 import type { EmptyDirVolumeSource } from 'kubernetes-types/core/v1.d.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
-import { quantityUnits } from '../../../kinds/values/quantity.ts';
+import { quantityUnits } from '../../../values/quantity.ts';
 
 export interface EmptyPlan {
   readonly type: 'empty';

@@ -2,7 +2,7 @@
 
 import { KeyObject, webcrypto } from 'node:crypto';
 import type { KeyType } from '../../../kinds/certificates/certificate-kinds.ts';
-import { x509Library } from '../../../objects/x509-library.ts';
+import { x509Library } from '../../../objects/pki/x509-library.ts';
 import type { PodKey } from './pod-certificates.ts';
 
 const hash = 'SHA-256';

@@ -5,19 +5,24 @@
 
 import { ok, wait } from '../../../../runtime/index.ts';
 import type { Clock, Logger, Random, Result } from '../../../../runtime/index.ts';
-import type { AccountTokens } from '../../../objects/account-claims.ts';
+import type { AccountTokens } from '../../../objects/pki/account-claims.ts';
 import { isStaticUid } from '../../../kinds/pod/mirror-pod.ts';
 import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { imageSourceOf } from '../../../kinds/pod/pod-images.ts';
 import { isPodTerminal } from '../../../kinds/pod/pod-status.ts';
-import { claimNamesOf } from '../../../objects/volume-claims.ts';
+import { claimNamesOf } from '../../../objects/storage/volume-claims.ts';
 import { fileReferences, refersTo } from '../pod/pod-references.ts';
 import type { PodVolumes, VolumeUsage } from './pod-volumes.ts';
-import type { BroughtVolumes } from './brought-volumes.ts';
+import type { BroughtVolumes } from './attached-volumes.ts';
 import { containerMounts } from './container-mounts.ts';
-import { findMounted, refreshFiles, refusePendingRestore, setUpVolume } from './held-pod.ts';
-import type { HeldPod, VolumeWork } from './held-pod.ts';
+import {
+  findMounted,
+  refreshFiles,
+  refusePendingRestore,
+  setUpVolume,
+} from './pod-volume-setup.ts';
+import type { HeldPod, VolumeWork } from './pod-volume-setup.ts';
 import { createPodCertificates } from './pod-certificates.ts';
 import type { Signers } from './pod-certificates.ts';
 import { createPodTokens } from './pod-tokens.ts';

@@ -2,8 +2,8 @@
 
 import { failed, ok, randomUuid, SkeinError } from '../../../../runtime/index.ts';
 import type { Clock, Random, Result } from '../../../../runtime/index.ts';
-import { accountClaims } from '../../../objects/account-claims.ts';
-import type { AccountTokens } from '../../../objects/account-claims.ts';
+import { accountClaims } from '../../../objects/pki/account-claims.ts';
+import type { AccountTokens } from '../../../objects/pki/account-claims.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { TokenWish } from './volume-file.ts';

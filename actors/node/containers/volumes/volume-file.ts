@@ -4,7 +4,7 @@ import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import type { PodCertificateProjection } from '../../../kinds/certificates/certificate-kinds.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import type { BroughtVolumes } from './brought-volumes.ts';
+import type { BroughtVolumes } from './attached-volumes.ts';
 
 /** A token that is signed when the file is written, and renewed before it expires. */
 export interface TokenWish {

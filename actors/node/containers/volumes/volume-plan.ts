@@ -10,7 +10,7 @@ import type { Volume } from 'kubernetes-types/core/v1.d.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
-import type { BroughtPlan } from './brought-volumes.ts';
+import type { BroughtPlan } from './attached-volumes.ts';
 import { boundClaim, claimPlan } from './claim-plan.ts';
 import type { ClaimPlan } from './claim-plan.ts';
 import { configMapFiles } from './config-map-files.ts';

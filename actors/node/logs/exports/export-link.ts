@@ -1,8 +1,8 @@
 // Sends logs to a place outside the cluster as copies go to another peer: what it has not taken is sent again.
 
-import type { CopyBatch } from '../copies/copy-batch.ts';
-import type { CopyLink } from '../copies/copy-session.ts';
-import { fileName } from '../piece-name.ts';
+import type { CopyBatch } from '../replicas/replica-batch.ts';
+import type { CopyLink } from '../replicas/replica-session.ts';
+import { fileName } from '../segment-name.ts';
 import type { PodRecord } from '../pod-record.ts';
 import type { Cursor, LogTarget } from './log-target.ts';
 import { lokiStreams, wholeLines } from './loki-lines.ts';

@@ -1,10 +1,10 @@
 // Sends what the pods of this machine write to a place outside the cluster. While that is away, the archive keeps it.
 
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
-import type { LiveLog } from '../archive-places.ts';
-import { openCopySession } from '../copies/copy-session.ts';
-import type { CopySession } from '../copies/copy-session.ts';
-import type { OwnLogs } from '../copies/own-logs.ts';
+import type { LiveLog } from '../archive-paths.ts';
+import { openCopySession } from '../replicas/replica-session.ts';
+import type { CopySession } from '../replicas/replica-session.ts';
+import type { OwnLogs } from '../replicas/own-logs.ts';
 import type { LogArchive } from '../log-archive.ts';
 import { createExportLink } from './export-link.ts';
 import type { LogTarget } from './log-target.ts';

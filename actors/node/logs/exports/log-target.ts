@@ -1,6 +1,6 @@
 // The port to a place outside the cluster that gets all logs, and how far it has them.
 
-import type { HeldFiles } from '../copies/copies-protocol.ts';
+import type { HeldFiles } from '../replicas/replica-protocol.ts';
 import type { LokiStream } from './loki-lines.ts';
 
 export type Cursor = Omit<HeldFiles, 'roomBytes'>;

@@ -2,9 +2,9 @@
 
 import { parseCriLine } from '../../../objects/logs/cri-log.ts';
 import type { CriStream } from '../../../objects/logs/cri-log.ts';
-import type { CopyPart } from '../copies/copy-batch.ts';
+import type { CopyPart } from '../replicas/replica-batch.ts';
 import { readLineTime } from '../found-line.ts';
-import { readLogName } from '../piece-name.ts';
+import { readLogName } from '../segment-name.ts';
 import type { PodRecord } from '../pod-record.ts';
 
 export interface LokiStream {

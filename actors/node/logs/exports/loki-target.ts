@@ -6,7 +6,7 @@
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { SkeinError } from '../../../../runtime/index.ts';
 import type { Logger } from '../../../../runtime/index.ts';
-import { heldFiles } from '../copies/copies-protocol.ts';
+import { heldFiles } from '../replicas/replica-protocol.ts';
 import type { LogTarget } from './log-target.ts';
 
 const PUSH_PATH = '/loki/api/v1/push';

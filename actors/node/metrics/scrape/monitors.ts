@@ -10,7 +10,7 @@ import {
   selectorOf,
   selectorOfLabels,
 } from '../../../kinds/values/label-selectors.ts';
-import { POD_MONITOR, reachOf, SERVICE_MONITOR } from '../../../objects/monitor-reach.ts';
+import { POD_MONITOR, reachOf, SERVICE_MONITOR } from '../../../objects/metrics/monitor-scope.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { PATH_LIMIT } from './scrape-target.ts';
 import type { ScrapeProblem } from './scrape-target.ts';

@@ -1,6 +1,6 @@
 // Chooses the next target to scrape, so that the slow targets of one namespace do not delay those of others. Pure.
 
-import { labelValue } from '../../../series/labels.ts';
+import { labelValue } from '../../../promql/labels.ts';
 import type { ScrapeTarget } from './scrape-target.ts';
 
 interface Queue {

@@ -1,7 +1,7 @@
 // What is scraped, and the port that does it.
 
 import type { Result } from '../../../../runtime/index.ts';
-import type { Labels } from '../../../series/labels.ts';
+import type { Labels } from '../../../promql/labels.ts';
 
 export interface ScrapeAddress {
   readonly host: string;

@@ -4,7 +4,7 @@ import type { Stored } from '../../../kinds/kinds.ts';
 import { lastingContainers } from '../../../kinds/pod/lasting-containers.ts';
 import { uidOfNamespace } from '../../../objects/namespace-uid.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import { labelsOf, NAMESPACE_UID } from '../../../series/labels.ts';
+import { labelsOf, NAMESPACE_UID } from '../../../promql/labels.ts';
 import { monitoredPorts, monitorsIn, portOfPod } from './monitors.ts';
 import type { Monitors, WantedPort } from './monitors.ts';
 import { PATH_LIMIT } from './scrape-target.ts';

@@ -5,8 +5,8 @@
 
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
-import { NO_VALUE } from '../../../series/leaf.ts';
-import type { MetricDescription } from '../../../series/leaf.ts';
+import { NO_VALUE } from '../../../promql/leaf.ts';
+import type { MetricDescription } from '../../../promql/leaf.ts';
 import type { Reading, SeriesTable } from '../store/series-head.ts';
 import { endOfNumber, plainNumber } from './plain-number.ts';
 import { readSeriesText, SERIES_TEXT_LIMIT } from '../store/series-text.ts';

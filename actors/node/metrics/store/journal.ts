@@ -6,7 +6,7 @@
 
 import { crc32c } from '../../../../consensus/index.ts';
 import { pack, unpack } from '../../../../runtime/index.ts';
-import type { Labels } from '../../../series/labels.ts';
+import type { Labels } from '../../../promql/labels.ts';
 import { addSeries, appendRow, openTable } from './series-head.ts';
 import type { SeriesHead } from './series-head.ts';
 

@@ -9,7 +9,7 @@
 
 import { crc32c } from '../../../../consensus/index.ts';
 import { pack, SkeinError, unpack } from '../../../../runtime/index.ts';
-import type { Labels } from '../../../series/labels.ts';
+import type { Labels } from '../../../promql/labels.ts';
 
 const LEVEL = 1;
 const MARK = 0x736b6e73;

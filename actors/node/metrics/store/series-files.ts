@@ -8,8 +8,8 @@
 import type { Disk, DiskFile } from '../../../../consensus/index.ts';
 
 import type { Logger } from '../../../../runtime/index.ts';
-import { filesToDelete, nameOfFile, oldestFiles, readFileName } from './kept-files.ts';
-import type { FileKind, KeptFile } from './kept-files.ts';
+import { filesToDelete, nameOfFile, oldestFiles, readFileName } from './retention.ts';
+import type { FileKind, KeptFile } from './retention.ts';
 
 const PIECE_BYTES = 256 * 1024;
 const PART = '.part';

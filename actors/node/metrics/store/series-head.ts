@@ -5,9 +5,9 @@
 //   sent{to="a"}         17         18          -      said nothing in this turn: it has ended, or its target is away
 //   sent{to="b"}                     1          4      new in the second row
 
-import { NO_VALUE } from '../../../series/leaf.ts';
-import type { Labels } from '../../../series/labels.ts';
-import { textBytes } from '../../../series/query-budget.ts';
+import { NO_VALUE } from '../../../promql/leaf.ts';
+import type { Labels } from '../../../promql/labels.ts';
+import { textBytes } from '../../../promql/query-budget.ts';
 import { leadingName } from './series-text.ts';
 import { createValueColumns } from './value-columns.ts';
 import type { ValueColumns } from './value-columns.ts';

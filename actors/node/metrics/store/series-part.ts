@@ -1,7 +1,7 @@
 // A part of all samples: the open head, or one file. Questions look into each part that covers their time.
 
 import type { Disk, DiskFile } from '../../../../consensus/index.ts';
-import type { KeptFile } from './kept-files.ts';
+import type { KeptFile } from './retention.ts';
 import { COLUMN, END_BYTES, readEnd, readIndex, readSeries } from './sealed-file.ts';
 import type { SealedIndex, SealedSeries, SealedTable } from './sealed-file.ts';
 import type { SeriesHead } from './series-head.ts';

@@ -1,7 +1,7 @@
 // Reads a series as targets write it, such as `sent_total{to="a"}`, and gives it our labels. Pure.
 
-import { labelsOf, METRIC_NAME, NAMESPACE_UID } from '../../../series/labels.ts';
-import type { Labels } from '../../../series/labels.ts';
+import { labelsOf, METRIC_NAME, NAMESPACE_UID } from '../../../promql/labels.ts';
+import type { Labels } from '../../../promql/labels.ts';
 
 /** A longer text is refused. */
 export const SERIES_TEXT_LIMIT = 16_384;

@@ -7,16 +7,11 @@
 
 import type { Endpoint } from 'kubernetes-types/discovery/v1.d.ts';
 import type { SrvData } from 'dns-packet';
-import { CLUSTER_DOMAIN } from '../../../objects/cluster-addresses.ts';
-import {
-  isIpAddress,
-  isIpv4,
-  isIpv6,
-  withoutLeadingZeros,
-} from '../../../kinds/values/ip-addresses.ts';
+import { CLUSTER_DOMAIN } from '../../../objects/routing/cluster-addresses.ts';
+import { isIpAddress, isIpv4, isIpv6, withoutLeadingZeros } from '../../../values/ip-addresses.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
-import { slicesOfService } from '../../../objects/service-slices.ts';
+import { slicesOfService } from '../../../objects/routing/service-slices.ts';
 
 export type ClusterRecord =
   | { readonly type: 'A' | 'AAAA' | 'PTR' | 'TXT'; readonly data: string }

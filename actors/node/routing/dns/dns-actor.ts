@@ -1,12 +1,12 @@
 // The actor that serves DNS at one address: the one that every pod is given, or the one at which other machines ask.
 
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
-import { dnsAddressOf } from '../../../objects/network/zone-network.ts';
-import type { ZoneNetwork } from '../../../objects/network/zone-network.ts';
+import { dnsAddressOf } from '../../../objects/routing/zone-network.ts';
+import type { ZoneNetwork } from '../../../objects/routing/zone-network.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { DnsSockets } from './dns-sockets.ts';
-import { createNameForwarder } from './name-forwarder.ts';
-import { createNameServer } from './name-server.ts';
+import { createNameForwarder } from './dns-forwarder.ts';
+import { createNameServer } from './dns-server.ts';
 import { upstreamServers } from './upstream-servers.ts';
 import type { MachineResolvers } from './upstream-servers.ts';
 

@@ -2,7 +2,7 @@
 
 import { decode, encode } from 'dns-packet';
 import type { Answer, Question } from 'dns-packet';
-import { CLUSTER_DOMAIN } from '../../../objects/cluster-addresses.ts';
+import { CLUSTER_DOMAIN } from '../../../objects/routing/cluster-addresses.ts';
 import type { ClusterRecord } from './cluster-records.ts';
 
 const HEADER_BYTES = 12;

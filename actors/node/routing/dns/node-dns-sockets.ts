@@ -6,9 +6,9 @@ import { connect, createServer, isIPv6 } from 'node:net';
 import type { Socket } from 'node:net';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
-import { socketErrorCode } from '../net-front-listener.ts';
+import { socketErrorCode } from '../tcp-proxy-listener.ts';
 import type { AnswerQuestion, DnsSockets } from './dns-sockets.ts';
-import { createFairPlaces } from './fair-places.ts';
+import { createFairPlaces } from './fair-slots.ts';
 
 const PORT = 53;
 /** Limits for streams: the longest question, the questions at once, the streams that clients share, and how long one may be idle. */

@@ -1,13 +1,8 @@
 // Reverse DNS: the names of Services' addresses, and of pods behind headless Services. Pure.
 
-import {
-  cidrContains,
-  formatAddress,
-  parseAddress,
-  parseCidr,
-} from '../../../kinds/values/cidr.ts';
+import { cidrContains, formatAddress, parseAddress, parseCidr } from '../../../values/cidr.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import { SERVICE_LABEL } from '../../../objects/service-slices.ts';
+import { SERVICE_LABEL } from '../../../objects/routing/service-slices.ts';
 import { domainOf, hostOf } from './cluster-records.ts';
 
 /** The names of an address; undefined when it has none. */

@@ -6,8 +6,8 @@ import {
   formatCidr,
   parseAddress,
   parseCidr,
-} from '../../../kinds/values/cidr.ts';
-import type { UsedNetwork } from '../../../objects/network/range-choice.ts';
+} from '../../../values/cidr.ts';
+import type { UsedNetwork } from '../../../objects/routing/range-choice.ts';
 
 /** The link of routes that lead nowhere, such as our own for pods that do not exist. */
 const NOWHERE = '*';

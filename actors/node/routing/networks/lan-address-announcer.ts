@@ -6,7 +6,7 @@ import { networkInterfaces } from 'node:os';
 import { promisify } from 'node:util';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Random, Result } from '../../../../runtime/index.ts';
-import type { AddressAnnouncer } from '../../../objects/network/address-announcer.ts';
+import type { AddressAnnouncer } from '../../../objects/routing/address-announcer.ts';
 import { linkFor, neighbourIn } from './lan-links.ts';
 
 const PROGRAM_MS = 5_000;

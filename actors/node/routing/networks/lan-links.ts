@@ -2,9 +2,9 @@
 
 import type { NetworkInterfaceInfo } from 'node:os';
 import type { Random } from '../../../../runtime/index.ts';
-import { addressAt, formatAddress, parseCidr } from '../../../kinds/values/cidr.ts';
-import { isPodLink } from '../../../objects/network/range-choice.ts';
-import { contains } from '../../../objects/network/range-rules.ts';
+import { addressAt, formatAddress, parseCidr } from '../../../values/cidr.ts';
+import { isPodLink } from '../../../objects/routing/range-choice.ts';
+import { contains } from '../../../objects/routing/range-rules.ts';
 
 type Interfaces = Readonly<Record<string, readonly NetworkInterfaceInfo[] | undefined>>;
 

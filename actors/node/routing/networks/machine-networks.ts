@@ -4,8 +4,8 @@ import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { promisify } from 'node:util';
-import { isPodLink } from '../../../objects/network/range-choice.ts';
-import type { UsedNetwork } from '../../../objects/network/range-choice.ts';
+import { isPodLink } from '../../../objects/routing/range-choice.ts';
+import type { UsedNetwork } from '../../../objects/routing/range-choice.ts';
 import { beyond, connectedIn, localRangesIn, networks6In, networksIn } from './kernel-networks.ts';
 
 const PROGRAM_MS = 5_000;

@@ -1,7 +1,7 @@
 // Reads a ClusterNetworkPolicy: rules for the whole cluster, which stand before or behind those of namespaces.
 
 import type { LabelSelector } from 'kubernetes-types/meta/v1.d.ts';
-import { parseCidr } from '../../../kinds/values/cidr.ts';
+import { parseCidr } from '../../../values/cidr.ts';
 import { selectorOf } from '../../../kinds/values/label-selectors.ts';
 import { LAST_PORT } from './network-policy-rules.ts';
 import type {

@@ -4,13 +4,13 @@
 //   pod changed         -> its elements
 //   namespace changed   -> the elements of its pods
 
-import type { PacketChange } from '../packets/packet-rules.ts';
-import { createElementLedger } from './element-ledger.ts';
-import type { Element } from './element-ledger.ts';
+import type { PacketChange } from '../nftables/ruleset.ts';
+import { createElementLedger } from './element-owners.ts';
+import type { Element } from './element-owners.ts';
 import { createChainPlanner } from './pod-chains.ts';
 import type { PodChainOptions, PodChains } from './pod-chains.ts';
 import { labelsOfNamespace, traitsOf } from './policies-in-view.ts';
-import { CLOSED, FROM_POD, SAME_POD, TO_POD } from './policy-part.ts';
+import { CLOSED, FROM_POD, SAME_POD, TO_POD } from './base-rules.ts';
 import type { AddressSet } from './rule-matches.ts';
 import {
   countMembers,

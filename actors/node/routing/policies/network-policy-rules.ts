@@ -2,7 +2,7 @@
 
 import type { NetworkPolicyPeer, NetworkPolicyPort } from 'kubernetes-types/networking/v1.d.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
-import { parseCidr } from '../../../kinds/values/cidr.ts';
+import { parseCidr } from '../../../values/cidr.ts';
 import { selectorOf } from '../../../kinds/values/label-selectors.ts';
 import type {
   End,

@@ -3,8 +3,8 @@
 import { lastingContainers } from '../../../kinds/pod/lasting-containers.ts';
 import { isPodTerminal } from '../../../kinds/pod/pod-status.ts';
 import type { CustomKind, Stored } from '../../../kinds/kinds.ts';
-import { parseAddress } from '../../../kinds/values/cidr.ts';
-import type { Address } from '../../../kinds/values/cidr.ts';
+import { parseAddress } from '../../../values/cidr.ts';
+import type { Address } from '../../../values/cidr.ts';
 import type { Labels } from '../../../kinds/values/label-selectors.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { clusterPolicyOf } from './cluster-policy-rules.ts';

@@ -1,6 +1,6 @@
 // Writes the policies that cover a pod as chains for the kernel, which return what they allow. Pure.
 
-import type { Family } from '../packets/packet-rules.ts';
+import type { Family } from '../nftables/ruleset.ts';
 import { contentName, matchesOf } from './rule-matches.ts';
 import type { AddressSet } from './rule-matches.ts';
 import type { Direction, Tier, TrafficPolicy, TrafficRule } from './traffic-policy.ts';

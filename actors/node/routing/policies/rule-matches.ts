@@ -9,12 +9,12 @@ import {
   differenceOf,
   intervalOf,
   unionOf,
-} from '../../../kinds/values/address-intervals.ts';
-import type { Interval } from '../../../kinds/values/address-intervals.ts';
-import { formatAddress } from '../../../kinds/values/cidr.ts';
-import type { Cidr } from '../../../kinds/values/cidr.ts';
+} from '../../../values/address-intervals.ts';
+import type { Interval } from '../../../values/address-intervals.ts';
+import { formatAddress } from '../../../values/cidr.ts';
+import type { Cidr } from '../../../values/cidr.ts';
 import type { Selector } from '../../../kinds/values/label-selectors.ts';
-import type { Family } from '../packets/packet-rules.ts';
+import type { Family } from '../nftables/ruleset.ts';
 import { LAST_PORT } from './network-policy-rules.ts';
 import type { Direction, End, PodChoice, PortMatch, TrafficRule } from './traffic-policy.ts';
 

@@ -2,11 +2,11 @@
 
 import type { Stored } from '../../../kinds/kinds.ts';
 import { isPodTerminal } from '../../../kinds/pod/pod-status.ts';
-import { isIpv4, isIpv6, specialIpProblems } from '../../../kinds/values/ip-addresses.ts';
+import { isIpv4, isIpv6, specialIpProblems } from '../../../values/ip-addresses.ts';
 import { matchesLabels } from '../../../kinds/values/label-selectors.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import type { Family } from '../packets/packet-rules.ts';
-import type { Element } from './element-ledger.ts';
+import type { Family } from '../nftables/ruleset.ts';
+import type { Element } from './element-owners.ts';
 import { addressesOfPod, traitsOf } from './policies-in-view.ts';
 import { namedPortKey } from './rule-matches.ts';
 import type { AddressSet, PodSet } from './rule-matches.ts';

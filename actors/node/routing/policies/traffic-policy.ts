@@ -1,6 +1,6 @@
 // What policies come down to, whatever their kind: whom one covers, and what it lets in and out.
 
-import type { Cidr } from '../../../kinds/values/cidr.ts';
+import type { Cidr } from '../../../values/cidr.ts';
 import type { Selector } from '../../../kinds/values/label-selectors.ts';
 
 /** Seen from the pod that a policy covers. */

@@ -1,7 +1,7 @@
 // Judges one connection by the policies of both of its ends. Pure.
 
-import { cidrContains } from '../../../kinds/values/cidr.ts';
-import type { Address } from '../../../kinds/values/cidr.ts';
+import { cidrContains } from '../../../values/cidr.ts';
+import type { Address } from '../../../values/cidr.ts';
 import { matchesLabels } from '../../../kinds/values/label-selectors.ts';
 import type { Labels } from '../../../kinds/values/label-selectors.ts';
 import type {

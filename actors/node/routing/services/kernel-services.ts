@@ -1,16 +1,16 @@
 // Keeps the places of Services and of pods' host ports in the kernel's rules, and ends flows that lead to nobody.
 
-import type { ZoneNetwork } from '../../../objects/network/zone-network.ts';
-import type { Choosing, Family, PacketChange, PacketRules } from '../packets/packet-rules.ts';
+import type { ZoneNetwork } from '../../../objects/routing/zone-network.ts';
+import type { Choosing, Family, PacketChange, PacketRules } from '../nftables/ruleset.ts';
 import type { MachineShell } from './machine-shell.ts';
-import { allowLoops } from './network-commands.ts';
-import { createPlaceBook } from './place-book.ts';
-import type { PlaceBook } from './place-book.ts';
-import { placeKey, placeRules } from './place-rules.ts';
-import type { PlaceRules } from './place-rules.ts';
-import { familyOf } from './service-places.ts';
-import type { Place } from './service-places.ts';
-import { endFlow, lookForFlows, strayFlows } from './stray-flows.ts';
+import { allowLoops } from './hairpin.ts';
+import { createPlaceBook } from './frontend-table.ts';
+import type { PlaceBook } from './frontend-table.ts';
+import { placeKey, placeRules } from './dnat-rules.ts';
+import type { PlaceRules } from './dnat-rules.ts';
+import { familyOf } from './frontends.ts';
+import type { Place } from './frontends.ts';
+import { endFlow, lookForFlows, strayFlows } from './stale-conntrack.ts';
 
 export interface KernelServices {
   /** Replaces all places of an owner: a port of a Service, or a pod. `frontOf` gives the open front of a place. */

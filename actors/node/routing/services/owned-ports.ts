@@ -1,17 +1,17 @@
 // Limits Services and host ports to the ports that they own on this machine.
 
 import type { Logger } from '../../../../runtime/index.ts';
-import { isSshOfMachine } from '../../../objects/network/machine-ports.ts';
-import { podClaimant, serviceClaimant } from '../../../objects/network/port-claims.ts';
-import type { PortWatch } from '../../../objects/network/port-watch.ts';
-import { reservedAddresses } from '../../../objects/network/reserved-addresses.ts';
+import { isSshOfMachine } from '../../../objects/routing/machine-ports.ts';
+import { podClaimant, serviceClaimant } from '../../../objects/routing/port-claims.ts';
+import type { PortWatch } from '../../../objects/routing/port-watch.ts';
+import { reservedAddresses } from '../../../objects/routing/reserved-addresses.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { Route } from '../route-table.ts';
 import type { KernelServices } from './kernel-services.ts';
-import { followPodsHere } from './pods-here.ts';
-import { placesOf } from './service-places.ts';
-import type { Place } from './service-places.ts';
-import type { AddressPort } from '../../../objects/network/port-table.ts';
+import { followPodsHere } from './local-pods.ts';
+import { placesOf } from './frontends.ts';
+import type { Place } from './frontends.ts';
+import type { AddressPort } from '../../../objects/routing/port-table.ts';
 
 export interface PortOwnership {
   /** The name of this peer's Node. */

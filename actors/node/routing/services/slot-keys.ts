@@ -3,7 +3,7 @@
 //   numbers   a number by chance
 //   clients   bits of the client's port, for an nft that knows no numbers in keys (before 1.0.3)
 
-import type { Choosing } from '../packets/packet-rules.ts';
+import type { Choosing } from '../nftables/ruleset.ts';
 
 /** Where the slots for pods and programs of this machine begin. */
 const NEAR_FROM = 32_768;

@@ -1,6 +1,6 @@
 // What becomes of each listener of a Gateway: whether it is served, with which certificates, or why not. Pure.
 
-import { SSH_PORT } from '../../network/machine-ports.ts';
+import { SSH_PORT } from '../../routing/machine-ports.ts';
 import type { ObjectView } from '../../objects.ts';
 import { pemOf } from '../certificates.ts';
 import { compareTickets } from '../claims.ts';

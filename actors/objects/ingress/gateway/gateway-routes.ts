@@ -1,6 +1,6 @@
 // Reads the Gateways, and the listeners and hosts that each of their routes is attached to, with what that costs. Pure.
 
-import { addressesOfNode } from '../../network/machine-ports.ts';
+import { addressesOfNode } from '../../routing/machine-ports.ts';
 import type { ObjectView } from '../../objects.ts';
 import { certificateEntries, LISTENER_ENTRIES } from '../budget.ts';
 import type { Expense } from '../budget.ts';

@@ -9,8 +9,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
-import type { Charter } from '../../../objects/zones/charter.ts';
-import { givenAway } from './given-homes.ts';
+import type { Charter } from '../../../objects/federation/charter.ts';
+import { givenAway } from './home-handover.ts';
 import { compareCharters, stampOf } from './lineage.ts';
 import type { NextCharter } from './next-charter.ts';
 import { electorateAfter, isQuorum } from './quorum.ts';

@@ -5,11 +5,11 @@ import type { Store } from '../../../../consensus/index.ts';
 import type { Mesh, Ties } from '../../../../mesh/index.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
-import { charterKey, charterOf, ownZone } from '../../../objects/zones/charter.ts';
-import type { CharterDesk, ZoneEntry } from '../../../objects/zones/charter.ts';
+import { charterKey, charterOf, ownZone } from '../../../objects/federation/charter.ts';
+import type { CharterDesk, ZoneEntry } from '../../../objects/federation/charter.ts';
 import type { DutyDefinition } from '../../duties/duty.ts';
 import { WORK_SUPERVISION, workName } from '../../duties/duty.ts';
-import { whileTied } from '../while-tied.ts';
+import { whileTied } from '../while-federated.ts';
 import { correctedEntry } from './own-entry.ts';
 import { electorateAfter, isQuorum } from './quorum.ts';
 

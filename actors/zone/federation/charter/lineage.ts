@@ -7,7 +7,7 @@
 // Who knows 3 or less of the first line takes over the second. Who knows 4 has parted from it: a person joins one side to
 // the other.
 
-import type { Charter, Recovery } from '../../../objects/zones/charter.ts';
+import type { Charter, Recovery } from '../../../objects/federation/charter.ts';
 
 /** What tells charters apart. */
 export interface Stamp {

@@ -4,8 +4,8 @@
 
 import type { Result } from '../../../../runtime/index.ts';
 import { ok } from '../../../../runtime/index.ts';
-import type { Charter, SharedNamespace } from '../../../objects/zones/charter.ts';
-import { lawful } from './lawful-charter.ts';
+import type { Charter, SharedNamespace } from '../../../objects/federation/charter.ts';
+import { lawful } from './charter-validation.ts';
 import { votingZones } from './voting-zones.ts';
 
 /** Makes the next charter of the newest one, or says why not. */

@@ -3,7 +3,7 @@
 import { withoutWildcards } from '../../../../mesh/index.ts';
 import type { Member } from '../../../../mesh/index.ts';
 import { sameValue } from '../../../kinds/rules/field-rules.ts';
-import type { ZoneEntry } from '../../../objects/zones/charter.ts';
+import type { ZoneEntry } from '../../../objects/federation/charter.ts';
 
 /** Enough for a public and a private address of five voters, and a DNS name or two. */
 const ADDRESSES_LIMIT = 12;

@@ -1,6 +1,6 @@
 // How many voting zones are enough. Pure.
 
-import type { Charter } from '../../../objects/zones/charter.ts';
+import type { Charter } from '../../../objects/federation/charter.ts';
 
 export type Electorate = Pick<Charter, 'voters' | 'votersBefore'>;
 

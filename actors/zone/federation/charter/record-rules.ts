@@ -3,9 +3,14 @@
 // Every peer may answer for its zone, so peers write votes and decisions themselves. The duty alone says who is silent,
 // and whether this zone is confirmed.
 
-import { charterKey, ownZoneKey } from '../../../objects/zones/charter.ts';
-import { confirmedKey, givenKey, heardPrefix, silentPrefix } from '../../../objects/zones/home.ts';
-import type { ProposedRecord, RecordRule } from '../../../objects/proposed-writes.ts';
+import { charterKey, ownZoneKey } from '../../../objects/federation/charter.ts';
+import {
+  confirmedKey,
+  givenKey,
+  heardPrefix,
+  silentPrefix,
+} from '../../../objects/federation/home-zone.ts';
+import type { ProposedRecord, RecordRule } from '../../../objects/store/proposed-writes.ts';
 import { voteKey } from './vote.ts';
 
 export const CHARTER_DUTY = 'charter';

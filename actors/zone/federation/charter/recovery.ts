@@ -2,10 +2,10 @@
 
 import { prefixEnd } from '../../../../consensus/index.ts';
 import type { StoreView, Transaction } from '../../../../consensus/index.ts';
-import { charterKey } from '../../../objects/zones/charter.ts';
-import type { Charter } from '../../../objects/zones/charter.ts';
-import { silentPrefix } from '../../../objects/zones/home.ts';
-import { charterSchema } from './lawful-charter.ts';
+import { charterKey } from '../../../objects/federation/charter.ts';
+import type { Charter } from '../../../objects/federation/charter.ts';
+import { silentPrefix } from '../../../objects/federation/home-zone.ts';
+import { charterSchema } from './charter-validation.ts';
 import { compareCharters } from './lineage.ts';
 import { blankVote, unchanged, voteKey, voteOf } from './vote.ts';
 

@@ -14,9 +14,14 @@ import type {
   Transaction,
 } from '../../../../consensus/index.ts';
 import { epochOf, prefixEnd } from '../../../../consensus/index.ts';
-import { charterKey, charterOf, ownZone, zonesPrefix } from '../../../objects/zones/charter.ts';
-import type { Charter } from '../../../objects/zones/charter.ts';
-import { givenKey, silentKey, silentPrefix } from '../../../objects/zones/home.ts';
+import {
+  charterKey,
+  charterOf,
+  ownZone,
+  zonesPrefix,
+} from '../../../objects/federation/charter.ts';
+import type { Charter } from '../../../objects/federation/charter.ts';
+import { givenKey, silentKey, silentPrefix } from '../../../objects/federation/home-zone.ts';
 import { compareCharters } from './lineage.ts';
 import type { Stamp } from './lineage.ts';
 

@@ -1,6 +1,6 @@
 // Which zones vote: 1, 3 or 5, like the voters inside a zone. Pure.
 
-import type { Charter } from '../../../objects/zones/charter.ts';
+import type { Charter } from '../../../objects/federation/charter.ts';
 
 export interface VoterFacts {
   /** Zones that hold a lease here; this one is always heard. */

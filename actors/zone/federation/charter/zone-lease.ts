@@ -4,9 +4,9 @@
 //   other zone    an ordinary lease of 30 s in its log, with the key `heard`; once that ended, `silent`
 
 import type { StoreView, Transaction } from '../../../../consensus/index.ts';
-import { charterKey, charterOf } from '../../../objects/zones/charter.ts';
-import type { Charter } from '../../../objects/zones/charter.ts';
-import { heardKey, silentKey } from '../../../objects/zones/home.ts';
+import { charterKey, charterOf } from '../../../objects/federation/charter.ts';
+import type { Charter } from '../../../objects/federation/charter.ts';
+import { heardKey, silentKey } from '../../../objects/federation/home-zone.ts';
 import { compareCharters } from './lineage.ts';
 import type { Stamp } from './lineage.ts';
 import { isForgetful, isRevoted, unchanged, voteOf } from './vote.ts';

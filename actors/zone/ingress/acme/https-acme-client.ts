@@ -13,7 +13,7 @@ import {
 import type { KeyObject } from 'node:crypto';
 import { asSkeinError, failed, ok, SkeinError, wait } from '../../../../runtime/index.ts';
 import type { Clock, Result } from '../../../../runtime/index.ts';
-import { x509Library } from '../../../objects/x509-library.ts';
+import { x509Library } from '../../../objects/pki/x509-library.ts';
 import type { AcmeCertificate, AcmeChallenge, AcmeClient } from './acme-client.ts';
 import type { AcmeAuthority } from '../../../objects/ingress/acme-authority.ts';
 

@@ -25,16 +25,16 @@ import {
   closedNodes,
   closedPorts,
   portsOfOthers,
-} from '../../../objects/ingress/ingress-standing.ts';
+} from '../../../objects/ingress/ingress-readiness.ts';
 import { changesRoutes } from '../../../objects/ingress/route-watch.ts';
 import type { ClaimStore, RouteWatch, ZoneRoutes } from '../../../objects/ingress/route-watch.ts';
-import { watchAlways } from '../../../objects/lasting-watch.ts';
-import type { PortWatch } from '../../../objects/network/port-watch.ts';
+import { watchAlways } from '../../../objects/store/resumable-watch.ts';
+import type { PortWatch } from '../../../objects/routing/port-watch.ts';
 import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { NO_PLAN } from '../../duties/controller.ts';
 import type { Controller, Moment, Note, Plan } from '../../duties/controller.ts';
-import { noteWrites } from '../../duties/notes.ts';
+import { noteWrites } from '../../duties/event-notes.ts';
 import { GATEWAY_DUTY, planClaims } from '../claim-recording.ts';
 import { TABLE, withRouteTable } from '../table-keys.ts';
 import { classStatus, gatewayStatus, routeStatus } from './gateway-status.ts';

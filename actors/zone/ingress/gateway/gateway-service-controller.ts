@@ -21,13 +21,13 @@ import {
 } from '../../../objects/ingress/gateway/gateway-kinds.ts';
 import type { Gateway } from '../../../objects/ingress/gateway/gateway-kinds.ts';
 import { isOurs, isProtocolServed } from '../../../objects/ingress/gateway/gateway-listeners.ts';
-import { answersAt } from '../../../objects/ingress/ingress-standing.ts';
-import { watchAlways } from '../../../objects/lasting-watch.ts';
-import { familyOf } from '../../../objects/network/range-rules.ts';
-import { networkKey, networkOf } from '../../../objects/network/zone-network.ts';
+import { answersAt } from '../../../objects/ingress/ingress-readiness.ts';
+import { watchAlways } from '../../../objects/store/resumable-watch.ts';
+import { familyOf } from '../../../objects/routing/range-rules.ts';
+import { networkKey, networkOf } from '../../../objects/routing/zone-network.ts';
 import type { ObjectView, ObjectWrite } from '../../../objects/objects.ts';
-import { allocateAddresses, releaseAddresses } from '../../../objects/service-addresses.ts';
-import { SERVICE_LABEL } from '../../../objects/service-slices.ts';
+import { allocateAddresses, releaseAddresses } from '../../../objects/routing/service-addresses.ts';
+import { SERVICE_LABEL } from '../../../objects/routing/service-slices.ts';
 import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
 import type { Controller, Moment, Plan } from '../../duties/controller.ts';
 

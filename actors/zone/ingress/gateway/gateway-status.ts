@@ -8,8 +8,8 @@ import {
   closedNodes,
   closedPorts,
   toldOf,
-} from '../../../objects/ingress/ingress-standing.ts';
-import type { ClosedNode } from '../../../objects/ingress/ingress-standing.ts';
+} from '../../../objects/ingress/ingress-readiness.ts';
+import type { ClosedNode } from '../../../objects/ingress/ingress-readiness.ts';
 import {
   GATEWAY_CONTROLLER,
   GATEWAY_GROUP,
@@ -26,7 +26,7 @@ import type {
 import { isServed } from '../../../objects/ingress/gateway/gateway-listeners.ts';
 import type { JudgedListener, Reason } from '../../../objects/ingress/gateway/gateway-listeners.ts';
 import { backendOf } from '../../../objects/ingress/gateway/backend-references.ts';
-import { addressesOfNode } from '../../../objects/network/machine-ports.ts';
+import { addressesOfNode } from '../../../objects/routing/machine-ports.ts';
 import { isServedAt, serviceOf } from '../../../objects/ingress/gateway/gateway-address.ts';
 import { GATEWAY_FEATURES } from '../../../objects/ingress/gateway/gateway-features.ts';
 import type { ReadGateway } from '../../../objects/ingress/gateway/gateway-routes.ts';

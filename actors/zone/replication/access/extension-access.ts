@@ -7,7 +7,7 @@ import { RBAC_GROUP } from '../../../kinds/rbac/role.ts';
 import { sameValue } from '../../../kinds/rules/field-rules.ts';
 import { prepareCreate } from '../../../kinds/write-preparation.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import { FRONT_PROXY, frontProxyAuthority } from '../../../objects/services/front-proxy.ts';
+import { FRONT_PROXY, frontProxyAuthority } from '../../../objects/routing/services/front-proxy.ts';
 import { NO_PLAN } from '../../duties/controller.ts';
 import type { Controller, Moment, Plan } from '../../duties/controller.ts';
 

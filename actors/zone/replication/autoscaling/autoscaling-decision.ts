@@ -12,7 +12,7 @@ import { findCondition, withCondition } from '../../../kinds/meta/conditions.ts'
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { formatSelector, matchesLabels } from '../../../kinds/values/label-selectors.ts';
-import type { NodeUsage } from '../../../objects/node-usage.ts';
+import type { NodeUsage } from '../../../objects/metrics/node-usage.ts';
 import type { ObjectView, ObjectWrite } from '../../../objects/objects.ts';
 import type { Note } from '../../duties/controller.ts';
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
@@ -21,8 +21,8 @@ import type { NoReading, Reading } from './metric-reading.ts';
 import type { MetricsNow } from './metrics-now.ts';
 import { resizing, scaleTargetOf } from './scale-target.ts';
 import type { ScaleTarget } from './scale-target.ts';
-import { paceOf, remember } from './scaling-pace.ts';
-import type { ScalingHistory } from './scaling-pace.ts';
+import { paceOf, remember } from './scaling-behavior.ts';
+import type { ScalingHistory } from './scaling-behavior.ts';
 
 export interface Facts {
   readonly view: ObjectView;

@@ -17,8 +17,8 @@ import {
   parseQuantity,
   quantityMillis,
   quantityUnits,
-} from '../../../kinds/values/quantity.ts';
-import type { NodeUsage } from '../../../objects/node-usage.ts';
+} from '../../../values/quantity.ts';
+import type { NodeUsage } from '../../../objects/metrics/node-usage.ts';
 import { metricKey } from './metrics-now.ts';
 import type { MetricNow, MetricsNow } from './metrics-now.ts';
 import { podMetrics } from './pod-metrics.ts';

@@ -2,8 +2,8 @@
 
 import type { Container, Pod } from 'kubernetes-types/core/v1.d.ts';
 import { podLevelResources, podRequests } from '../../../kinds/pod/pod-requests.ts';
-import { quantityMillis, quantityUnits } from '../../../kinds/values/quantity.ts';
-import type { NodeUsage } from '../../../objects/node-usage.ts';
+import { quantityMillis, quantityUnits } from '../../../values/quantity.ts';
+import type { NodeUsage } from '../../../objects/metrics/node-usage.ts';
 
 /** The resource, and the container that counts alone, if one is named. */
 export interface Measure {

@@ -5,10 +5,10 @@ import { selectorOf } from '../../../kinds/values/label-selectors.ts';
 import type { LabelRequirement } from '../../../kinds/values/label-selectors.ts';
 import { uidOfNamespace } from '../../../objects/namespace-uid.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import { labelValue, METRIC_NAME, NAMESPACE_UID } from '../../../series/labels.ts';
-import { LOOKBACK_MS, NO_VALUE } from '../../../series/leaf.ts';
-import type { LeafQuestion, LeafSource } from '../../../series/leaf.ts';
-import type { Matcher } from '../../../series/matchers.ts';
+import { labelValue, METRIC_NAME, NAMESPACE_UID } from '../../../promql/labels.ts';
+import { LOOKBACK_MS, NO_VALUE } from '../../../promql/leaf.ts';
+import type { LeafQuestion, LeafSource } from '../../../promql/leaf.ts';
+import type { Matcher } from '../../../promql/matchers.ts';
 import { metricKey, summedUp } from './metrics-now.ts';
 import type { MetricsNow } from './metrics-now.ts';
 

@@ -3,10 +3,16 @@
 import type { MetricSpec, ObjectMetricSource } from 'kubernetes-types/autoscaling/v2.d.ts';
 import { formatSelector, selectorOf } from '../../../kinds/values/label-selectors.ts';
 import type { Selector } from '../../../kinds/values/label-selectors.ts';
-import { parseQuantity } from '../../../kinds/values/quantity.ts';
+import { parseQuantity } from '../../../values/quantity.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import { discoveryPath, questionToServer } from '../../../objects/services/extension-server.ts';
-import type { AskService, ServiceAnswer } from '../../../objects/services/service-client.ts';
+import {
+  discoveryPath,
+  questionToServer,
+} from '../../../objects/routing/services/extension-server.ts';
+import type {
+  AskService,
+  ServiceAnswer,
+} from '../../../objects/routing/services/service-client.ts';
 import { metricKey, summedUp } from './metrics-now.ts';
 import type { MetricNow, MetricsNow } from './metrics-now.ts';
 

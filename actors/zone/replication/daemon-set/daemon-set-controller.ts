@@ -14,18 +14,18 @@ import type { ObjectChange, ObjectView, ObjectWrite } from '../../../objects/obj
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
 import { candidatesOf, claim } from '../ownership.ts';
 import { createPods, LOOK_AGAIN_MS } from '../pod-creation.ts';
-import { podDeletion } from '../../../objects/pod-deletion.ts';
-import { podsNote } from '../pods-note.ts';
+import { podDeletion } from '../../../objects/containers/pod-deletion.ts';
+import { podsNote } from '../pod-events.ts';
 import { podAvailability } from '../replica-set/replica-set-status.ts';
 import { templateRevisions } from '../revisions/template-revisions.ts';
-import { shareOf } from '../share.ts';
+import { shareOf } from '../int-or-percent.ts';
 import { daemonTolerations, HASH_LABEL, newDaemonPod, targetNode } from './daemon-pod.ts';
-import { settlePlace } from './daemon-place.ts';
-import type { DaemonPlace, DaemonState } from './daemon-place.ts';
+import { settlePlace } from './daemon-node.ts';
+import type { DaemonPlace, DaemonState } from './daemon-node.ts';
 import { daemonStatus } from './daemon-status.ts';
 import { updateStep } from './daemon-update.ts';
 import type { UpdateLimits } from './daemon-update.ts';
-import { restOfFailedMs, succeeding } from './failure-rest.ts';
+import { restOfFailedMs, succeeding } from './failure-backoff.ts';
 import { fitOf } from './node-fit.ts';
 
 /**

@@ -1,7 +1,7 @@
 // Computes a DaemonSet's status from its nodes.
 
 import type { DaemonSet, DaemonSetStatus } from 'kubernetes-types/apps/v1.d.ts';
-import type { DaemonPlace } from './daemon-place.ts';
+import type { DaemonPlace } from './daemon-node.ts';
 
 export function daemonStatus(
   set: DaemonSet,

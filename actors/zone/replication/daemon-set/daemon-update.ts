@@ -4,7 +4,7 @@
 //                   pod, but old pods that are not available go at once
 //   with surge      new pods come beside old ones, at most maxSurge at a time, and replace them when they are available
 
-import type { DaemonPlace, DaemonState } from './daemon-place.ts';
+import type { DaemonPlace, DaemonState } from './daemon-node.ts';
 
 export interface UpdateLimits {
   readonly maxSurge: number;

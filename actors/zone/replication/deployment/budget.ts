@@ -1,7 +1,7 @@
 // The limits of a rolling update: how far the number of pods may go above and below the wanted one.
 
 import type { Deployment } from 'kubernetes-types/apps/v1.d.ts';
-import { shareOf } from '../share.ts';
+import { shareOf } from '../int-or-percent.ts';
 
 /** All numbers are numbers of pods. */
 export interface Budget {

@@ -11,7 +11,7 @@ import type {
 } from 'kubernetes-types/apps/v1.d.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import { withCondition } from '../../../kinds/meta/conditions.ts';
-import type { Counts } from '../../../objects/zones/zone-records.ts';
+import type { Counts } from '../../../objects/federation/zone-records.ts';
 import type { Budget } from './budget.ts';
 import { wholeOf } from './shared-deployment.ts';
 

@@ -3,27 +3,27 @@
 import type { Deployment, ReplicaSet } from 'kubernetes-types/apps/v1.d.ts';
 import type { Store, StoreView } from '../../../../consensus/index.ts';
 import { prefixEnd } from '../../../../consensus/index.ts';
-import { watchAlways } from '../../../objects/lasting-watch.ts';
+import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { storeKey } from '../../../objects/store/object-keys.ts';
-import { absencesOf } from '../../../objects/zones/absences.ts';
+import { absencesOf } from '../../../objects/federation/failover-records.ts';
 import {
   charterKey,
   charterOf,
   ownZone,
   sharingOf,
   zonesPrefix,
-} from '../../../objects/zones/charter.ts';
-import { coveringOrder } from '../../../objects/zones/covering-order.ts';
-import { copiesHere, divide } from '../../../objects/zones/copies-here.ts';
-import { originOf } from '../../../objects/zones/origins.ts';
+} from '../../../objects/federation/charter.ts';
+import { coveringOrder } from '../../../objects/federation/failover-order.ts';
+import { copiesHere, divide } from '../../../objects/federation/local-replicas.ts';
+import { originOf } from '../../../objects/federation/mirror-origins.ts';
 import {
   countsOf,
   countsPrefix,
   sharedNameOf,
   sharesOf,
-} from '../../../objects/zones/zone-records.ts';
-import type { Counts, SharedName } from '../../../objects/zones/zone-records.ts';
+} from '../../../objects/federation/zone-records.ts';
+import type { Counts, SharedName } from '../../../objects/federation/zone-records.ts';
 import { parseWorkKey, workKey } from '../../duties/controller.ts';
 import { sizedFor } from './revisions.ts';
 

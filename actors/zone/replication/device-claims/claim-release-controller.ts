@@ -6,7 +6,7 @@ import type { Stored } from '../../../kinds/kinds.ts';
 import { controllerOf } from '../../../kinds/meta/meta.ts';
 import { claimNamesFor } from '../../../kinds/pod/device-claims.ts';
 import type { ClaimConsumer } from '../../../kinds/resource/device-kinds.ts';
-import { DEVICE_FINALIZER, isPodDone } from '../../../objects/device-claims.ts';
+import { DEVICE_FINALIZER, isPodDone } from '../../../objects/scheduling/device-claims.ts';
 import {
   deletionOf,
   finalizersOf,

@@ -10,7 +10,7 @@ import { claimNameFor, podClaims } from '../../../kinds/pod/device-claims.ts';
 import type { PodClaim } from '../../../kinds/pod/device-claims.ts';
 import type { ResourceClaim } from '../../../kinds/resource/device-kinds.ts';
 import { prepareCreate } from '../../../kinds/write-preparation.ts';
-import { isMadeFor, isPodDone, POD_CLAIM_NAME } from '../../../objects/device-claims.ts';
+import { isMadeFor, isPodDone, POD_CLAIM_NAME } from '../../../objects/scheduling/device-claims.ts';
 import { isEnding } from '../../../objects/finalizers.ts';
 import type { ObjectView, ObjectWrite } from '../../../objects/objects.ts';
 import type { Controller, Moment, Plan } from '../../duties/controller.ts';

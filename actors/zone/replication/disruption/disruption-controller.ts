@@ -12,10 +12,10 @@ import { controllerOf, timestamp } from '../../../kinds/meta/meta.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
 import { isPodReady, isPodTerminating } from '../../../kinds/pod/pod-status.ts';
-import { charterOf } from '../../../objects/zones/charter.ts';
+import { charterOf } from '../../../objects/federation/charter.ts';
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
 import { availableElsewhere, watchShares } from '../deployment/shared-deployment.ts';
-import { shareOf } from '../share.ts';
+import { shareOf } from '../int-or-percent.ts';
 import { expectedScale } from './expected-scale.ts';
 
 interface Expectation {

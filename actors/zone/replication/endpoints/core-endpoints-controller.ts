@@ -8,7 +8,7 @@ import { selectorOfLabels } from '../../../kinds/values/label-selectors.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
-import { SERVICE_LABEL } from '../../../objects/service-slices.ts';
+import { SERVICE_LABEL } from '../../../objects/routing/service-slices.ts';
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
 import { endpointsOf } from './core-endpoints.ts';
 import { isApiService } from './api-endpoints-controller.ts';

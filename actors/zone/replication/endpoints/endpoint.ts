@@ -3,7 +3,7 @@
 import type { Node, Pod, Service, ServicePort } from 'kubernetes-types/core/v1.d.ts';
 import type { Endpoint, EndpointPort } from 'kubernetes-types/discovery/v1.d.ts';
 import { lastingContainers } from '../../../kinds/pod/lasting-containers.ts';
-import { familyOf } from '../../../objects/network/range-rules.ts';
+import { familyOf } from '../../../objects/routing/range-rules.ts';
 import { isPodReady, isPodTerminal } from '../../../kinds/pod/pod-status.ts';
 
 const ZONE_LABEL = 'topology.kubernetes.io/zone';

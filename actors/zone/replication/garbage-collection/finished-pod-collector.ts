@@ -7,7 +7,7 @@ import { NO_PLAN } from '../../duties/controller.ts';
 import { isOnlyKept } from '../../../objects/finalizers.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { isPodTerminal } from '../../../kinds/pod/pod-status.ts';
-import { releasePods } from '../../../objects/pod-release.ts';
+import { releasePods } from '../../../objects/containers/pod-release.ts';
 
 /** How many finished pods are kept in the zone. */
 export const FINISHED_LIMIT = 1_000;

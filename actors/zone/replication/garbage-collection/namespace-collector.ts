@@ -10,7 +10,7 @@ import { isEnding } from '../../../objects/finalizers.ts';
 import type { KindId, Stored } from '../../../kinds/kinds.ts';
 import { parseTimestamp } from '../../../kinds/meta/meta.ts';
 import type { KindAndObject, ObjectView, ObjectWrite } from '../../../objects/objects.ts';
-import { podDeletion } from '../../../objects/pod-deletion.ts';
+import { podDeletion } from '../../../objects/containers/pod-deletion.ts';
 import { withDeletionConditions } from './namespace-conditions.ts';
 
 const FINALIZER = 'kubernetes';

@@ -12,7 +12,7 @@ import { burstOf } from '../../duties/plan-size.ts';
 import { deletionOf, isEnding, withoutFinalizer } from '../../../objects/finalizers.ts';
 import type { KindId, KubernetesObject, ObjectTypes } from '../../../kinds/kinds.ts';
 import type { ObjectChange, ObjectView, ObjectWrite } from '../../../objects/objects.ts';
-import { podDeletion } from '../../../objects/pod-deletion.ts';
+import { podDeletion } from '../../../objects/containers/pod-deletion.ts';
 
 const FOREGROUND = 'foregroundDeletion';
 const ORPHAN = 'orphan';

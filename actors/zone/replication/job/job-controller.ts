@@ -17,14 +17,14 @@ import { isPodActive } from '../../../kinds/pod/pod-status.ts';
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
 import { candidatesOf, claim } from '../ownership.ts';
 import { createPods, LOOK_AGAIN_MS } from '../pod-creation.ts';
-import { jobNotes } from './job-notes.ts';
+import { jobNotes } from './job-events.ts';
 import { isTracked, TRACKING, withoutCounted } from './job-pods.ts';
 import { changePods } from './job-pod-changes.ts';
 import { progressOf } from './job-progress.ts';
 import { endOf, jobStatus } from './job-status.ts';
 import { nextStep } from './job-step.ts';
 import type { JobStep } from './job-step.ts';
-import { completionOf, deadlineAtMs, verdictOf } from './job-verdict.ts';
+import { completionOf, deadlineAtMs, verdictOf } from './job-outcome.ts';
 import { newJobPod } from './new-job-pod.ts';
 
 /** The most pods that one transaction changes or creates; the rest follows with the next one. */

@@ -8,12 +8,12 @@ import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { finalizersOf, isEnding, withoutFinalizer } from '../../../objects/finalizers.ts';
 import type { ObjectWrite } from '../../../objects/objects.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
-import { podDeletion } from '../../../objects/pod-deletion.ts';
+import { podDeletion } from '../../../objects/containers/pod-deletion.ts';
 import { hasFailed, hasSucceeded, indexOf, isIndexed, isTracked, TRACKING } from './job-pods.ts';
 import type { Progress } from './job-progress.ts';
 import { notedPods } from './job-progress.ts';
 import { awaitingSuccessors } from './job-step.ts';
-import type { Verdict } from './job-verdict.ts';
+import type { Verdict } from './job-outcome.ts';
 import { rulingOn } from './pod-failure-policy.ts';
 
 export interface PodChanges {

@@ -8,7 +8,7 @@ import { formatIndexSet } from './index-set.ts';
 import { isIndexed, isStillEnding, isTracked } from './job-pods.ts';
 import type { PodChanges } from './job-pod-changes.ts';
 import type { Progress } from './job-progress.ts';
-import type { Verdict } from './job-verdict.ts';
+import type { Verdict } from './job-outcome.ts';
 
 /** The condition that says that nothing more happens to the Job. */
 export const endOf = ({ status }: Readonly<Job>): JobCondition | undefined =>

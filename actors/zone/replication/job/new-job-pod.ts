@@ -4,7 +4,7 @@ import type { Job } from 'kubernetes-types/batch/v1.d.ts';
 import type { Container, Pod, PodSpec } from 'kubernetes-types/core/v1.d.ts';
 import { randomUuid } from '../../../../runtime/index.ts';
 import type { Moment } from '../../duties/controller.ts';
-import { wishesOf } from '../../../kinds/batch/batch-wishes.ts';
+import { wishesOf } from '../../../kinds/batch/batch-options.ts';
 import { generatedName, randomNameSuffix, timestamp } from '../../../kinds/meta/meta.ts';
 import { controllerReference } from '../../../kinds/meta/owner-reference.ts';
 import {

@@ -2,7 +2,7 @@
 
 import type { Job, PodFailurePolicyRule } from 'kubernetes-types/batch/v1.d.ts';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
-import { hasMadeRoom } from '../../../kinds/batch/batch-wishes.ts';
+import { hasMadeRoom } from '../../../kinds/batch/batch-options.ts';
 import { wasLostWithNode } from '../../../kinds/pod/disruption.ts';
 
 type ExitCodes = NonNullable<PodFailurePolicyRule['onExitCodes']>;

@@ -7,10 +7,10 @@ import type { Controller, Moment, Note, Plan } from '../../duties/controller.ts'
 import { NO_PLAN } from '../../duties/controller.ts';
 import { PLAN_LIMIT, takeBurst } from '../../duties/plan-size.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
-import { allocationKey, hasRoom } from '../../../objects/allocation.ts';
-import { evictionPolicy, evictionPolicyKey } from '../../../objects/eviction-policy.ts';
+import { allocationKey, hasRoom } from '../../../objects/scheduling/allocation.ts';
+import { evictionPolicy, evictionPolicyKey } from '../../../objects/replication/eviction-policy.ts';
 import { isOnlyKept } from '../../../objects/finalizers.ts';
-import { watchAlways } from '../../../objects/lasting-watch.ts';
+import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import type { ObjectChange, ObjectView, ObjectWrite } from '../../../objects/objects.ts';
 import { findCondition, withCondition, withoutCondition } from '../../../kinds/meta/conditions.ts';
 import { disrupted, lostWithNode } from '../../../kinds/pod/disruption.ts';
@@ -24,8 +24,8 @@ import {
 } from '../../../kinds/pod/pod-status.ts';
 import { AWAITING_FENCE, FENCE_UNKNOWN, isSingleWriter } from '../../../kinds/pod/single-writer.ts';
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
-import { podDeletion } from '../../../objects/pod-deletion.ts';
-import { releasePods } from '../../../objects/pod-release.ts';
+import { podDeletion } from '../../../objects/containers/pod-deletion.ts';
+import { releasePods } from '../../../objects/containers/pod-release.ts';
 import { storeKey } from '../../../objects/store/object-keys.ts';
 import { awaitingFence, fenceCertainty, noLease, noLongerAwaiting } from './fence-certainty.ts';
 import { fateOf, isDeclaredOff, isUnattended } from './pod-fate.ts';

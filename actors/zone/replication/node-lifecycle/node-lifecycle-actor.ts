@@ -6,13 +6,13 @@ import type { Mesh } from '../../../../mesh/index.ts';
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import { unreachable } from '../../../../runtime/index.ts';
 import { dutiesHeldBy } from '../../duties/duty.ts';
-import { noteWrites } from '../../duties/notes.ts';
+import { noteWrites } from '../../duties/event-notes.ts';
 import { peerOfNode } from '../../../objects/node-member.ts';
 import type { Objects, ObjectWrite } from '../../../objects/objects.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
-import { AWAITED, evictedNode, lostNode, returnedNode } from './node-judgement.ts';
-import { judgeNodes } from './node-verdicts.ts';
-import type { NodeCase, Verdict } from './node-verdicts.ts';
+import { AWAITED, evictedNode, lostNode, returnedNode } from './node-health.ts';
+import { judgeNodes } from './node-updates.ts';
+import type { NodeCase, Verdict } from './node-updates.ts';
 
 /** When a new leader has led for this long without hearing of a node's peer, the node counts as lost. */
 export const UNKNOWN_GRACE_MS = 10_000;

@@ -7,7 +7,7 @@ import type { Node, Pod } from 'kubernetes-types/core/v1.d.ts';
 import { controllerOf } from '../../../kinds/meta/meta.ts';
 import { isPodTerminal } from '../../../kinds/pod/pod-status.ts';
 import { isSingleWriter, SINGLE_WRITER } from '../../../kinds/pod/single-writer.ts';
-import type { EvictionPolicy } from '../../../objects/eviction-policy.ts';
+import type { EvictionPolicy } from '../../../objects/replication/eviction-policy.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { localVolumesOf } from '../../../objects/storage/local-claims.ts';
 

@@ -11,11 +11,11 @@ import {
 } from '../../../kinds/pod/pod-status.ts';
 import { runsOnFormerPeer } from '../../../kinds/pod/single-writer.ts';
 import { tolerates } from '../../../kinds/pod/tolerations.ts';
-import type { EvictionPolicy } from '../../../objects/eviction-policy.ts';
+import type { EvictionPolicy } from '../../../objects/replication/eviction-policy.ts';
 import { peerOfNode } from '../../../objects/node-member.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { OUT_OF_SERVICE } from '../../../objects/storage/volume-holders.ts';
-import { isLost, lostSinceMs, UNREACHABLE } from './node-judgement.ts';
+import { isLost, lostSinceMs, UNREACHABLE } from './node-health.ts';
 import { lossHandling, silenceOf } from './node-silence.ts';
 import { evictionDueMs } from './tolerance.ts';
 

@@ -6,7 +6,7 @@ import { sameValue } from '../../../kinds/rules/field-rules.ts';
 import type { KindId, KubernetesObject } from '../../../kinds/kinds.ts';
 import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
 import { usageOf } from '../../../objects/pod-admission/quota-usage.ts';
-import { parseQuantity } from '../../../kinds/values/quantity.ts';
+import { parseQuantity } from '../../../values/quantity.ts';
 import type { QuotaCounts } from './quota-counts.ts';
 
 /** Reconciles one quota; does nothing when its status is correct. */

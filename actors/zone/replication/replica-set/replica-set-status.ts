@@ -9,7 +9,7 @@ import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { findCondition, withCondition, withoutCondition } from '../../../kinds/meta/conditions.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import { isPodReady } from '../../../kinds/pod/pod-status.ts';
-import { readyElsewhere } from '../ready-elsewhere.ts';
+import { readyElsewhere } from '../remote-readiness.ts';
 
 /** A ready pod becomes available after it has been ready for `minReadySeconds`. */
 export interface Availability {

@@ -15,10 +15,10 @@ import { isPodTerminal, isPodTerminating } from '../../../kinds/pod/pod-status.t
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
 import { candidatesOf, claim } from '../ownership.ts';
 import { createPods, LOOK_AGAIN_MS } from '../pod-creation.ts';
-import { podDeletion } from '../../../objects/pod-deletion.ts';
+import { podDeletion } from '../../../objects/containers/pod-deletion.ts';
 import { podAvailability } from '../replica-set/replica-set-status.ts';
 import { templateOf, templateRevisions } from '../revisions/template-revisions.ts';
-import { shareOf } from '../share.ts';
+import { shareOf } from '../int-or-percent.ts';
 import { claimWrites, isClaimEnding } from './set-claims.ts';
 import { memberName, newMember, ordinalOf, REVISION_LABEL } from './set-member.ts';
 import { setStatus } from './set-status.ts';

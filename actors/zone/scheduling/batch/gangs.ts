@@ -5,12 +5,12 @@
 //                        gathering <-- the later one ends as a whole --+
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
-import { isInGang, jobOf, podsAtOnce } from '../../../kinds/batch/batch-wishes.ts';
+import { isInGang, jobOf, podsAtOnce } from '../../../kinds/batch/batch-options.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { parseTimestamp } from '../../../kinds/meta/meta.ts';
 import { isPodActive, isPodHolding } from '../../../kinds/pod/pod-status.ts';
 import { isPending } from '../demand.ts';
-import { priorityOf } from '../rank.ts';
+import { priorityOf } from '../priority.ts';
 
 /** What the scheduler knows of Jobs. */
 export interface JobView {

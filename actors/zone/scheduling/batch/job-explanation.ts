@@ -2,7 +2,7 @@
 
 import type { JobCondition } from 'kubernetes-types/batch/v1.d.ts';
 import { createSeededRandom } from '../../../../runtime/index.ts';
-import { isInGang, jobOf, podsAtOnce } from '../../../kinds/batch/batch-wishes.ts';
+import { isInGang, jobOf, podsAtOnce } from '../../../kinds/batch/batch-options.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { findCondition } from '../../../kinds/meta/conditions.ts';
 import { podRequests } from '../../../kinds/pod/pod-requests.ts';
@@ -12,13 +12,13 @@ import { isPending } from '../demand.ts';
 import type { PendingPod } from '../demand.ts';
 import { explainPod } from '../explanation.ts';
 import type { Explanation, QueuePlace } from '../explanation.ts';
-import { priorityOf, rankOf } from '../rank.ts';
+import { priorityOf, rankOf } from '../priority.ts';
 import { explain, tally } from '../reasons.ts';
 import { schedule } from '../schedule.ts';
 import { hasBegun, jobSinceMs, missingPods } from './gangs.ts';
-import { amountsOf, createHoldings, plus, zoneAmounts } from './shares.ts';
-import { inTurn } from './turns.ts';
-import type { WaitingJob } from './turns.ts';
+import { amountsOf, createHoldings, plus, zoneAmounts } from './dominant-share.ts';
+import { inTurn } from './job-order.ts';
+import type { WaitingJob } from './job-order.ts';
 
 type Pod = Stored<'Pod'>;
 

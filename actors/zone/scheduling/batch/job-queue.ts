@@ -6,9 +6,9 @@
 //                        ^                      | something changed
 //                        +----------------------+   (not before the rest after the last look is over)
 
-import type { Amounts } from './shares.ts';
-import { NOTHING, plus } from './shares.ts';
-import type { WaitingJob } from './turns.ts';
+import type { Amounts } from './dominant-share.ts';
+import { NOTHING, plus } from './dominant-share.ts';
+import type { WaitingJob } from './job-order.ts';
 
 const FIRST_REST_MS = 50;
 const LAST_REST_MS = 10_000;

@@ -8,7 +8,7 @@ import type {
   DeviceWish,
 } from '../../../kinds/resource/device-kinds.ts';
 import { compileSelector } from '../../../kinds/resource/device-selector.ts';
-import { parseQuantity } from '../../../kinds/values/quantity.ts';
+import { parseQuantity } from '../../../values/quantity.ts';
 import type { OfferedDevice, Pool } from './pools.ts';
 
 /** A reason why a claim cannot be fulfilled that no other device would change. */

@@ -12,7 +12,7 @@ import type { PodClaim } from '../../../kinds/pod/device-claims.ts';
 import { matchesNodeSelector } from '../../../kinds/pod/node-affinity.ts';
 import { deviceKey } from '../../../kinds/resource/claim-status-validation.ts';
 import type { AllocationResult, ClaimConsumer } from '../../../kinds/resource/device-kinds.ts';
-import { DEVICE_FINALIZER, isMadeFor } from '../../../objects/device-claims.ts';
+import { DEVICE_FINALIZER, isMadeFor } from '../../../objects/scheduling/device-claims.ts';
 import { finalizersOf, isEnding } from '../../../objects/finalizers.ts';
 import type { ObjectWrite } from '../../../objects/objects.ts';
 import { storePrefix } from '../../../objects/store/object-keys.ts';

@@ -3,10 +3,10 @@
 import type { Store } from '../../../../consensus/index.ts';
 import type { Mesh } from '../../../../mesh/index.ts';
 import type { Objects } from '../../../objects/objects.ts';
-import { runtimeHandlerOf } from '../../../objects/runtime-handler.ts';
+import { runtimeHandlerOf } from '../../../objects/containers/runtime-handler.ts';
 import { createClusterReader } from '../cluster-reader.ts';
 import type { ClusterView } from '../cluster-view.ts';
-import { createCensus } from '../company/census.ts';
+import { createCensus } from '../affinity/pod-counts.ts';
 import { pendingPod } from '../demand.ts';
 import type { PendingPod } from '../demand.ts';
 import { isMovable } from './movable.ts';

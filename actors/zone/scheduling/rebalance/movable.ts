@@ -4,7 +4,7 @@ import type { KindName, KubernetesObject, Stored } from '../../../kinds/kinds.ts
 import { controllerOf } from '../../../kinds/meta/meta.ts';
 import { isPodActive, isPodAvailable } from '../../../kinds/pod/pod-status.ts';
 import { isSingleWriter } from '../../../kinds/pod/single-writer.ts';
-import { askBudget } from '../../../objects/disruption-budget.ts';
+import { askBudget } from '../../../objects/replication/disruption-budget.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 
 type Pod = Stored<'Pod'>;

@@ -9,9 +9,9 @@ import { findCondition } from '../../../kinds/meta/conditions.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { ClusterView } from '../cluster-view.ts';
 import type { PendingPod } from '../demand.ts';
-import type { Appraisal } from './appraisal.ts';
-import { appraise } from './appraisal.ts';
-import type { Seat } from '../seat.ts';
+import type { Appraisal } from './node-scores.ts';
+import { appraise } from './node-scores.ts';
+import type { Seat } from '../node-state.ts';
 import { SETTLED_SECONDS } from './movable.ts';
 
 export interface Move {

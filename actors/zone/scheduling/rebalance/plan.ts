@@ -1,7 +1,7 @@
 // Plans moves one after another, each in the zone as the ones before it leave it, until nobody would gain any more.
 
 import type { ClusterView } from '../cluster-view.ts';
-import type { Census, Counts } from '../company/census.ts';
+import type { Census, Counts } from '../affinity/pod-counts.ts';
 import type { PendingPod } from '../demand.ts';
 import type { Move } from './move.ts';
 import { findMove } from './move.ts';

@@ -4,7 +4,7 @@
 //   report    the last moves, written together with each eviction
 
 import type { StoreView } from '../../../../consensus/index.ts';
-import type { RecordRule } from '../../../objects/proposed-writes.ts';
+import type { RecordRule } from '../../../objects/store/proposed-writes.ts';
 
 export const REBALANCE_DUTY = 'rebalance';
 /** The resource of the API through which it is switched on and off. */

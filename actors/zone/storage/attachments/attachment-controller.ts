@@ -27,7 +27,7 @@ import {
   isSaidOff,
   withHolders,
 } from '../../../objects/storage/volume-holders.ts';
-import { claimNamesOf, isBoundTo } from '../../../objects/volume-claims.ts';
+import { claimNamesOf, isBoundTo } from '../../../objects/storage/volume-claims.ts';
 
 type StorageVolume = Stored<'PersistentVolume'>;
 type Attachment = Stored<'VolumeAttachment'>;

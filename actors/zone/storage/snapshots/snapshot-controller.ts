@@ -7,7 +7,7 @@ import { randomUuid } from '../../../../runtime/index.ts';
 import type { CustomKind, KubernetesObject, Stored } from '../../../kinds/kinds.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import { sameValue } from '../../../kinds/rules/field-rules.ts';
-import { bytesQuantity } from '../../../kinds/values/quantity.ts';
+import { bytesQuantity } from '../../../values/quantity.ts';
 import { finalizersOf, isEnding } from '../../../objects/finalizers.ts';
 import {
   isReplicated,

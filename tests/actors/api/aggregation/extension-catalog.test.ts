@@ -7,10 +7,10 @@ import { localApiServices } from '../../../../actors/api/aggregation/local-api-s
 import { mergedCatalog } from '../../../../actors/api/aggregation/merged-catalog.ts';
 import type { GroupVersion } from '../../../../actors/api/discovery/catalog.ts';
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
-import type { AskService } from '../../../../actors/objects/services/service-client.ts';
+import type { AskService } from '../../../../actors/objects/routing/services/service-client.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
-import { createTestClock, settle } from '../gateway-fixture.ts';
+import { createTestClock, settle } from '../api-fixture.ts';
 
 const own: readonly GroupVersion[] = [
   '/v1',

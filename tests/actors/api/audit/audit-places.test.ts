@@ -8,8 +8,8 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { AuditEvent } from '../../../../actors/api/audit/audit-event.ts';
-import { createAuditFile } from '../../../../actors/api/audit/places/audit-file.ts';
-import { openAudit } from '../../../../actors/api/audit/places/open-audit.ts';
+import { createAuditFile } from '../../../../actors/api/audit/sinks/audit-file.ts';
+import { openAudit } from '../../../../actors/api/audit/sinks/open-audit.ts';
 import { createRingLogger, createSystemClock } from '../../../../runtime/index.ts';
 
 const event = (auditID: string): AuditEvent => ({

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import type { AuditEvent } from '../../../../actors/api/audit/audit-event.ts';
 import type { AuditPolicy } from '../../../../actors/api/audit/audit-policy.ts';
-import { as, collect, createFixture, pod } from '../gateway-fixture.ts';
+import { as, collect, createFixture, pod } from '../api-fixture.ts';
 
 const PODS = '/api/v1/namespaces/default/pods';
 

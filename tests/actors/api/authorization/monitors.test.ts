@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { createUserJudge } from '../../../../actors/api/authorization/user-writes.ts';
-import type { ProposedObject } from '../../../../actors/objects/proposed-writes.ts';
+import type { ProposedObject } from '../../../../actors/objects/store/proposed-writes.ts';
 import { createDefiningFixture, version } from '../definition-fixture.ts';
-import { as } from '../gateway-fixture.ts';
+import { as } from '../api-fixture.ts';
 
 const GROUP = 'monitoring.coreos.com';
 const RBAC = '/apis/rbac.authorization.k8s.io/v1';

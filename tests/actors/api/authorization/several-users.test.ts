@@ -1,11 +1,11 @@
 // Several users at one gateway: what they may, what they may grant, whom they may act as, what they are told.
 
 import assert from 'node:assert/strict';
-import { createGateway } from '../../../../actors/api/gateway.ts';
+import { createGateway } from '../../../../actors/api/api-server.ts';
 import { bodyOf } from '../../../../actors/api/request/api-request.ts';
 import type { JsonObject } from '../../../../actors/api/request/json-object.ts';
-import type { Fixture } from '../gateway-fixture.ts';
-import { as, createFixture, request } from '../gateway-fixture.ts';
+import type { Fixture } from '../api-fixture.ts';
+import { as, createFixture, request } from '../api-fixture.ts';
 
 const RBAC = '/apis/rbac.authorization.k8s.io/v1';
 const AUTHORIZATION = '/apis/authorization.k8s.io/v1';

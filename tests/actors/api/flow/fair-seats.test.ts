@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { createFairSeats } from '../../../../actors/api/flow/fair-seats.ts';
-import { createTestRandom } from '../gateway-fixture.ts';
+import { createTestRandom } from '../api-fixture.ts';
 
 const options = { seats: 4, lineLimit: 10, waitingLimit: 15 };
 

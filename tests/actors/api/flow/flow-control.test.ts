@@ -6,7 +6,7 @@ import { levelLimits } from '../../../../actors/api/flow/level-limits.ts';
 import type { LevelLimits } from '../../../../actors/api/flow/level-limits.ts';
 import { BUILT_IN_LEVELS } from '../../../../actors/kinds/flowcontrol/built-in-levels.ts';
 import { StatusError } from '../../../../actors/api/status.ts';
-import { createTestClock } from '../gateway-fixture.ts';
+import { createTestClock } from '../api-fixture.ts';
 
 describe('the seats of the levels', () => {
   it('follow from their shares, and none has less than a request needs', () => {

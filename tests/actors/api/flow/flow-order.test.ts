@@ -5,7 +5,7 @@ import { createFlowOrder } from '../../../../actors/api/flow/flow-order.ts';
 import { attributesOf } from '../../../../actors/api/authorization/attributes.ts';
 import { parseRoute } from '../../../../actors/api/request/route.ts';
 import { levelKey, NEWEST_LEVEL } from '../../../../consensus/index.ts';
-import { createFixture } from '../gateway-fixture.ts';
+import { createFixture } from '../api-fixture.ts';
 
 const FLOW = '/apis/flowcontrol.apiserver.k8s.io/v1';
 const LEASE = '/apis/coordination.k8s.io/v1/namespaces/shop/leases/boss';

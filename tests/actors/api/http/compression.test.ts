@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { gunzipSync } from 'node:zlib';
 import { acceptsGzip } from '../../../../actors/api/http/compression.ts';
-import { pod } from '../gateway-fixture.ts';
+import { pod } from '../api-fixture.ts';
 import type { HttpsFixture } from './https-fixture.ts';
 import { createHttpsFixture } from './https-fixture.ts';
 

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect } from 'node:tls';
 import * as fc from 'fast-check';
-import { ADMIN_TOKEN, pod } from '../gateway-fixture.ts';
+import { ADMIN_TOKEN, pod } from '../api-fixture.ts';
 import type { HttpsFixture } from './https-fixture.ts';
 import { createHttpsFixture } from './https-fixture.ts';
 

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { connect, constants } from 'node:http2';
 import type { ClientHttp2Session, ClientHttp2Stream, IncomingHttpHeaders } from 'node:http2';
 import { gunzipSync } from 'node:zlib';
-import { pod, settle } from '../gateway-fixture.ts';
+import { pod, settle } from '../api-fixture.ts';
 import type { HttpsFixture } from './https-fixture.ts';
 import { createHttpsFixture, realClock } from './https-fixture.ts';
 

@@ -12,8 +12,8 @@ import type { Issued, TestAuthority } from '../certificates.ts';
 import { createAuthority } from '../certificates.ts';
 import type { FakeStreams } from '../fake-streams.ts';
 import { createFakeStreams } from '../fake-streams.ts';
-import type { Fixture } from '../gateway-fixture.ts';
-import { createFixture } from '../gateway-fixture.ts';
+import type { Fixture } from '../api-fixture.ts';
+import { createFixture } from '../api-fixture.ts';
 
 export const realClock: Clock = {
   monotonicMs: () => performance.now(),

@@ -10,7 +10,7 @@ import type { KubernetesObject } from '../../../../actors/kinds/kinds.ts';
 import { encodeObject } from '../../../../actors/objects/store/object-codec.ts';
 import { SkeinError } from '../../../../runtime/index.ts';
 import { createAuthority } from '../certificates.ts';
-import { ADMIN_TOKEN, pod } from '../gateway-fixture.ts';
+import { ADMIN_TOKEN, pod } from '../api-fixture.ts';
 import type { HttpsFixture } from './https-fixture.ts';
 import { createHttpsFixture, linesOf } from './https-fixture.ts';
 

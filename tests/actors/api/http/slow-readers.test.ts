@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { json } from 'node:stream/consumers';
-import { createSendingRoom } from '../../../../actors/api/http/sending-room.ts';
+import { createSendingRoom } from '../../../../actors/api/http/send-budget.ts';
 import type { HttpsFixture } from './https-fixture.ts';
 import { createHttpsFixture, realClock } from './https-fixture.ts';
 

@@ -5,10 +5,10 @@ import { text as textOf } from 'node:stream/consumers';
 import type { ExtraResource } from '../../../../actors/api/extra-resources.ts';
 import type { ApiResponse } from '../../../../actors/api/request/api-request.ts';
 import { uidOfNamespace } from '../../../../actors/objects/namespace-uid.ts';
-import { NAMESPACE_UID } from '../../../../actors/series/labels.ts';
+import { NAMESPACE_UID } from '../../../../actors/promql/labels.ts';
 import { ok } from '../../../../runtime/index.ts';
-import { MemorySource, series } from '../../series/memory-source.ts';
-import { as, createFixture } from '../gateway-fixture.ts';
+import { MemorySource, series } from '../../promql/memory-source.ts';
+import { as, createFixture } from '../api-fixture.ts';
 
 const API = '/prometheus/api/v1';
 /** When the clock of the test begins. */

@@ -6,7 +6,7 @@ import { bridgeCommandSpdy } from '../../../../actors/api/streams/command-spdy.t
 import { ok } from '../../../../runtime/index.ts';
 import { createSpdyClient } from '../../objects/spdy/spdy-test-client.ts';
 import { createFakeStreams } from '../fake-streams.ts';
-import { createTestClock } from '../gateway-fixture.ts';
+import { createTestClock } from '../api-fixture.ts';
 
 describe('a command over SPDY', () => {
   it('leaves it to the client to close the connection after the end', async () => {

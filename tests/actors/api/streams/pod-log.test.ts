@@ -6,8 +6,8 @@ import { Readable } from 'node:stream';
 import type { JsonObject } from '../../../../actors/api/request/json-object.ts';
 import { createFakeStreams } from '../fake-streams.ts';
 import type { FakeStreams } from '../fake-streams.ts';
-import type { Fixture } from '../gateway-fixture.ts';
-import { createFixture } from '../gateway-fixture.ts';
+import type { Fixture } from '../api-fixture.ts';
+import { createFixture } from '../api-fixture.ts';
 
 const PODS = '/api/v1/namespaces/default/pods';
 const container = (name: string): JsonObject => ({ name, image: 'none', command: ['true'] });

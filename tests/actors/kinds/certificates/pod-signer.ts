@@ -3,10 +3,7 @@
 import type { PodCertificateRequest } from '../../../../actors/kinds/certificates/certificate-kinds.ts';
 import { pemText } from '../../../../actors/kinds/certificates/pem-blocks.ts';
 import { timestamp } from '../../../../actors/kinds/meta/meta.ts';
-import {
-  createApiAuthority,
-  signClient,
-} from '../../../../actors/zone/admission/x509-authority.ts';
+import { createApiAuthority, signClient } from '../../../../actors/zone/pki/x509-authority.ts';
 
 export const SIGNER = 'example.com/pods';
 export const HOUR_MS = 3_600_000;

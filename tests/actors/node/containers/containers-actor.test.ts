@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import { allocationKey, readAllocation } from '../../../../actors/objects/allocation.ts';
+import { allocationKey, readAllocation } from '../../../../actors/objects/scheduling/allocation.ts';
 import { conditionOf, createWorld, isRunning, markDeleted } from './containers-world.ts';
 import type { World } from './containers-world.ts';
 

@@ -15,7 +15,7 @@ import type { PodVolumes } from '../../../../actors/node/containers/volumes/pod-
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
 import type { ObjectStore } from '../../../../actors/objects/store/object-store.ts';
 import type { Stored } from '../../../../actors/kinds/kinds.ts';
-import { judgedStore, judgeOf } from '../../zone/judgement/judged-store.ts';
+import { judgedStore, judgeOf } from '../../zone/write-guard/guarded-store.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 import type { MemoryStore } from '../../objects/memory-store.ts';
 import {

@@ -13,7 +13,7 @@ import { readRecord } from '../../../../actors/node/containers/keeper/record-fil
 import { markedProcesses } from '../../../../actors/node/containers/keeper/stray-processes.ts';
 import { findKeeper } from '../../../../actors/node/containers/process/keeper-launcher.ts';
 import { createLocalPodStreams } from '../../../../actors/node/containers/streams/local-pod-streams.ts';
-import { HANG_MS } from '../../../patience.ts';
+import { HANG_MS } from '../../../timeouts.ts';
 import { needsLinux } from '../../../skip-because.ts';
 import { containerConfig, podConfig, valueOf } from './driver-compliance.ts';
 import { makeProcessHarness } from './process-driver-harness.ts';

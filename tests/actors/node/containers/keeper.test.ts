@@ -25,7 +25,7 @@ import { containerConfig, podConfig, valueOf } from './driver-compliance.ts';
 import { makeProcessHarness } from './process-driver-harness.ts';
 import type { ProcessHarness } from './process-driver-harness.ts';
 import { untilFirstWords } from '../../../first-words.ts';
-import { HANG_MS } from '../../../patience.ts';
+import { HANG_MS } from '../../../timeouts.ts';
 import { needsLinux } from '../../../skip-because.ts';
 
 const PEER = fileURLToPath(new URL('./peer-process.js', import.meta.url));

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { quantityUnits } from '../../../../actors/kinds/values/quantity.ts';
+import { quantityUnits } from '../../../../actors/values/quantity.ts';
 import {
   enforceMemoryBudget,
   podsMemoryLeft,

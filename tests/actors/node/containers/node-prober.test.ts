@@ -8,7 +8,7 @@ import type { AddressInfo } from 'node:net';
 import { Server, ServerCredentials } from '@grpc/grpc-js';
 import type { sendUnaryData, ServerUnaryCall } from '@grpc/grpc-js';
 import { createNodeProber } from '../../../../actors/node/containers/pod/node-prober.ts';
-import type { LookOutcome } from '../../../../actors/node/containers/pod/look-outcome.ts';
+import type { LookOutcome } from '../../../../actors/node/containers/pod/probe-result.ts';
 import type { ProbeTarget } from '../../../../actors/node/containers/pod/prober.ts';
 import { failed, SkeinError } from '../../../../runtime/index.ts';
 

@@ -10,10 +10,10 @@ import type {
 import type { HeldImage } from '../../../../actors/objects/images/image-store.ts';
 import { beginLife } from '../../../../actors/node/containers/pod/pod-adoption.ts';
 import { afterEvent } from '../../../../actors/node/containers/pod/pod-events.ts';
-import type { LookOutcome } from '../../../../actors/node/containers/pod/look-outcome.ts';
+import type { LookOutcome } from '../../../../actors/node/containers/pod/probe-result.ts';
 import type { PodEvent } from '../../../../actors/node/containers/pod/pod-events.ts';
-import { isAtRest, isInitialized } from '../../../../actors/node/containers/pod/pod-life.ts';
-import type { PodLife } from '../../../../actors/node/containers/pod/pod-life.ts';
+import { isAtRest, isInitialized } from '../../../../actors/node/containers/pod/pod-state.ts';
+import type { PodLife } from '../../../../actors/node/containers/pod/pod-state.ts';
 import { decide } from '../../../../actors/node/containers/pod/pod-lifecycle.ts';
 import type { PodAction } from '../../../../actors/node/containers/pod/pod-lifecycle.ts';
 import { phaseOf } from '../../../../actors/node/containers/pod-status/pod-phase.ts';

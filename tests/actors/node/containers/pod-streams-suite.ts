@@ -17,7 +17,7 @@ import type {
   ExecSession,
   LogOptions,
   PodStreams,
-} from '../../../../actors/objects/pod-streams.ts';
+} from '../../../../actors/objects/containers/pod-streams.ts';
 import { containerConfig, podConfig, valueOf } from './driver-compliance.ts';
 import type { DriverHarness } from './driver-compliance.ts';
 import { needsLinux, skipBecause } from '../../../skip-because.ts';

@@ -13,7 +13,7 @@ import {
   frameTypes,
   receiveFrames,
 } from '../../../../actors/node/containers/streams/stream-frames.ts';
-import type { PodStreams } from '../../../../actors/objects/pod-streams.ts';
+import type { PodStreams } from '../../../../actors/objects/containers/pod-streams.ts';
 import { ok } from '../../../../runtime/index.ts';
 import { createFakeStreams } from '../../api/fake-streams.ts';
 import { valueOf } from './driver-compliance.ts';

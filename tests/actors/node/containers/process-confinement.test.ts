@@ -10,7 +10,7 @@ import type {
   ContainerSecurity,
 } from '../../../../actors/node/containers/driver/container-config.ts';
 import type { ContainerExit } from '../../../../actors/node/containers/driver/container-driver.ts';
-import { makeGroup, removeGroup } from '../../../../actors/node/containers/keeper/control-group.ts';
+import { makeGroup, removeGroup } from '../../../../actors/node/containers/keeper/cgroup.ts';
 import { createLocalPodStreams } from '../../../../actors/node/containers/streams/local-pod-streams.ts';
 import { rightsOf } from '../../../../actors/node/containers/process/process-rights.ts';
 import { needsLinux, needsRoot, skipBecause } from '../../../skip-because.ts';

@@ -21,7 +21,7 @@ import type { PodConfig } from '../../../../actors/node/containers/driver/pod-co
 import { containerConfig, podConfig, valueOf } from './driver-compliance.ts';
 import { makeProcessHarness } from './process-driver-harness.ts';
 import type { ProcessHarness } from './process-driver-harness.ts';
-import { HANG_MS } from '../../../patience.ts';
+import { HANG_MS } from '../../../timeouts.ts';
 import { needsLinux, needsRoot } from '../../../skip-because.ts';
 
 const allLog = { container: '', follow: false, previous: false, timestamps: false };

@@ -9,11 +9,14 @@ import type { HeldImage } from '../../../../actors/objects/images/image-store.ts
 import { beginLife } from '../../../../actors/node/containers/pod/pod-adoption.ts';
 import { afterEvent } from '../../../../actors/node/containers/pod/pod-events.ts';
 import type { PodEvent } from '../../../../actors/node/containers/pod/pod-events.ts';
-import { specOf } from '../../../../actors/node/containers/pod/pod-life.ts';
-import type { PodLife } from '../../../../actors/node/containers/pod/pod-life.ts';
+import { specOf } from '../../../../actors/node/containers/pod/pod-state.ts';
+import type { PodLife } from '../../../../actors/node/containers/pod/pod-state.ts';
 import { decide } from '../../../../actors/node/containers/pod/pod-lifecycle.ts';
 import type { PodAction } from '../../../../actors/node/containers/pod/pod-lifecycle.ts';
-import { newsOfAction, newsOfEvent } from '../../../../actors/node/containers/pod/pod-news.ts';
+import {
+  newsOfAction,
+  newsOfEvent,
+} from '../../../../actors/node/containers/pod/event-messages.ts';
 import { derivePodStatus } from '../../../../actors/node/containers/pod-status/pod-status-derivation.ts';
 
 /** What a container does each time; default: it runs, and its hooks and probes succeed. */

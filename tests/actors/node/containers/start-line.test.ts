@@ -1,7 +1,7 @@
 // Hundreds of pods on one machine start a few at a time.
 
 import assert from 'node:assert/strict';
-import { createStartLine } from '../../../../actors/node/containers/pod/start-line.ts';
+import { createStartLine } from '../../../../actors/node/containers/pod/start-queue.ts';
 import { createSimulation } from '../../../../runtime/index.ts';
 
 describe('pods that start', () => {

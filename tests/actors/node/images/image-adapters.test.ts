@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createDiskBlobFiles } from '../../../../actors/node/images/disk-blob-files.ts';
 import { createHttpsRegistries } from '../../../../actors/node/images/https-registries.ts';
-import { openLoopbackDoor } from '../../../../actors/node/images/loopback-image-door.ts';
+import { openLoopbackDoor } from '../../../../actors/node/images/loopback-image-server.ts';
 import type { RegistryPlace } from '../../../../actors/node/images/registry.ts';
 import { valueOf } from '../containers/driver-compliance.ts';
 

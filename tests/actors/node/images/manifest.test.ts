@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { blobsOf } from '../../../../actors/node/images/image-loading.ts';
-import type { KeptBlobs } from '../../../../actors/node/images/kept-blobs.ts';
+import type { KeptBlobs } from '../../../../actors/node/images/loaded-blobs.ts';
 import { MANIFEST_LIMIT_BYTES, readManifest } from '../../../../actors/node/images/manifest.ts';
 import { onePiece } from '../../../../actors/objects/images/engine-content.ts';
 import { ok } from '../../../../runtime/index.ts';

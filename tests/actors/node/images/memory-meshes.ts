@@ -3,7 +3,7 @@
 import type { Duplex } from 'node:stream';
 import type { Member, Mesh } from '../../../../mesh/index.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import { connectedPair } from '../../../mesh/ties/connected-pair.ts';
+import { connectedPair } from '../../../mesh/federation/connected-pair.ts';
 
 type ImageMesh = Pick<
   Mesh,

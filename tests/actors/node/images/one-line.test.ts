@@ -8,12 +8,12 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createBlobArrivals } from '../../../../actors/node/images/blob-arrivals.ts';
+import { createBlobArrivals } from '../../../../actors/node/images/blob-downloads.ts';
 import { createDiskBlobFiles } from '../../../../actors/node/images/disk-blob-files.ts';
 import { createHttpsRegistries } from '../../../../actors/node/images/https-registries.ts';
-import { openLoopbackDoor } from '../../../../actors/node/images/loopback-image-door.ts';
-import { openPullDesk } from '../../../../actors/node/images/pull-desk.ts';
-import type { PullDesk } from '../../../../actors/node/images/pull-desk.ts';
+import { openLoopbackDoor } from '../../../../actors/node/images/loopback-image-server.ts';
+import { openPullDesk } from '../../../../actors/node/images/pull-server.ts';
+import type { PullDesk } from '../../../../actors/node/images/pull-server.ts';
 import {
   createSystemClock,
   createSystemRandom,

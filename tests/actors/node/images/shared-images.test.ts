@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { createSharedImages } from '../../../../actors/node/images/shared-images.ts';
-import type { PullWish } from '../../../../actors/node/images/pull-desk.ts';
+import type { PullWish } from '../../../../actors/node/images/pull-server.ts';
 import type { RegistryPlace } from '../../../../actors/node/images/registry.ts';
 import type {
   HeldImage,
@@ -10,7 +10,7 @@ import type {
 import type { KnownImage } from '../../../../actors/objects/images/known-images.ts';
 import { createRingLogger, failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { ErrorCode, Result } from '../../../../runtime/index.ts';
-import { createTestClock } from '../../api/gateway-fixture.ts';
+import { createTestClock } from '../../api/api-fixture.ts';
 
 const DIGEST = `sha256:${'a'.repeat(64)}`;
 const IMAGE = 'registry.test/team/app:1';

@@ -17,13 +17,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { FoundLine } from '../../../../actors/node/logs/found-line.ts';
-import { searchLogs } from '../../../../actors/node/logs/archivist/search.ts';
+import { searchLogs } from '../../../../actors/node/logs/worker/search.ts';
 import { inboxOf, openDiskLogArchive } from '../../../../actors/node/logs/disk-log-archive.ts';
 import type { LogArchive } from '../../../../actors/node/logs/log-archive.ts';
-import type { LogQuestion } from '../../../../actors/node/logs/log-question.ts';
+import type { LogQuestion } from '../../../../actors/node/logs/peer-query.ts';
 import { letGoAll, letGoTo, noteLoss } from '../../../../actors/objects/logs/log-inbox.ts';
 import { createRingLogger, createSystemClock, packageProgram } from '../../../../runtime/index.ts';
-import { HANG_MS } from '../../../patience.ts';
+import { HANG_MS } from '../../../timeouts.ts';
 // It is bundled, and must be as new as what starts it.
 import '../../../program.ts';
 

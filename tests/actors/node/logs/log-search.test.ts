@@ -2,14 +2,14 @@
 
 import assert from 'node:assert/strict';
 import type { Duplex } from 'node:stream';
-import type { HeldCopies } from '../../../../actors/node/logs/copies/held-copies.ts';
+import type { HeldCopies } from '../../../../actors/node/logs/replicas/held-replicas.ts';
 import type { FoundLine } from '../../../../actors/node/logs/found-line.ts';
-import type { LogQuestion } from '../../../../actors/node/logs/log-question.ts';
+import type { LogQuestion } from '../../../../actors/node/logs/peer-query.ts';
 import { createLogSearch } from '../../../../actors/node/logs/log-search.ts';
 import type { LogSearch } from '../../../../actors/node/logs/log-search.ts';
 import type { Member } from '../../../../mesh/index.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import { connectedPair } from '../../../mesh/ties/connected-pair.ts';
+import { connectedPair } from '../../../mesh/federation/connected-pair.ts';
 import { createOwnTime } from '../../../own-time.ts';
 
 const clock = createOwnTime();

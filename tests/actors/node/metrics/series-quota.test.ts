@@ -12,8 +12,8 @@ import {
   successorOf,
 } from '../../../../actors/node/metrics/store/series-head.ts';
 import { labelsOfSeries } from '../../../../actors/node/metrics/store/series-text.ts';
-import { NAMESPACE_UID } from '../../../../actors/series/labels.ts';
-import { NO_VALUE } from '../../../../actors/series/leaf.ts';
+import { NAMESPACE_UID } from '../../../../actors/promql/labels.ts';
+import { NO_VALUE } from '../../../../actors/promql/leaf.ts';
 import { withoutPauses } from './store-fixture.ts';
 
 const LIMIT = 1_000;

@@ -1,13 +1,13 @@
 // A store of series on a simulated disk, and what targets say to it.
 
 import assert from 'node:assert/strict';
-import { createPeerAnswers } from '../../../../actors/node/metrics/questions/peer-answers.ts';
+import { createPeerAnswers } from '../../../../actors/node/metrics/queries/local-results.ts';
 import { readExported } from '../../../../actors/node/metrics/scrape/scrape-text.ts';
 import { openTable } from '../../../../actors/node/metrics/store/series-head.ts';
 import { openSeriesStore } from '../../../../actors/node/metrics/store/series-store.ts';
 import type { SeriesStore } from '../../../../actors/node/metrics/store/series-store.ts';
-import { labelValue } from '../../../../actors/series/labels.ts';
-import type { LeafFunction } from '../../../../actors/series/leaf.ts';
+import { labelValue } from '../../../../actors/promql/labels.ts';
+import type { LeafFunction } from '../../../../actors/promql/leaf.ts';
 import { createRingLogger } from '../../../../runtime/index.ts';
 import { createSimulatedDisk } from '../../../simulation/simulated-disk.ts';
 import { createVirtualTime, seededRandom } from '../../../consensus/log/virtual-time.ts';

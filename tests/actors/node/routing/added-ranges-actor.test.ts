@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { addedRangesActor } from '../../../../actors/node/routing/added-ranges-actor.ts';
-import { addedRangesKey } from '../../../../actors/objects/network/added-ranges.ts';
-import { networkKey } from '../../../../actors/objects/network/zone-network.ts';
+import { addedRangesKey } from '../../../../actors/objects/routing/added-ranges.ts';
+import { networkKey } from '../../../../actors/objects/routing/zone-network.ts';
 import {
   createActorSystem,
   createRingLogger,

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { viewOf } from '../../objects/view-of.ts';
 import { createBalancer } from '../../../../actors/node/routing/balancer.ts';
-import { socketsOf } from '../../../../actors/node/routing/front-sockets.ts';
-import { createFrontBoard } from '../../../../actors/node/routing/front-board.ts';
+import { socketsOf } from '../../../../actors/node/routing/proxy-sockets.ts';
+import { createFrontBoard } from '../../../../actors/node/routing/listener-status.ts';
 import { routingActor } from '../../../../actors/node/routing/routing-actor.ts';
 import {
   createActorSystem,

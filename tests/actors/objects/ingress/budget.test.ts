@@ -1,9 +1,9 @@
 // The limits of the proxy's configuration: just below, just above, and at ten times their size.
 
 import assert from 'node:assert/strict';
-import { ingressCheck } from '../../../../actors/node/doctor/checks/ingress-check.ts';
-import type { Examination } from '../../../../actors/node/doctor/examination.ts';
-import { SERVERS_LIMIT, siteOf } from '../../../../actors/node/routing/ingress/proxy-site.ts';
+import { ingressCheck } from '../../../../actors/node/health/checks/ingress-check.ts';
+import type { Examination } from '../../../../actors/node/health/examination.ts';
+import { SERVERS_LIMIT, siteOf } from '../../../../actors/node/ingress/proxy-site.ts';
 import {
   divideBudget,
   NAMESPACE_ENTRIES_LIMIT as LIMIT,

@@ -24,7 +24,7 @@ import {
 import { createSpdySession, STREAMS_LIMIT } from '../../../../actors/objects/spdy/spdy-session.ts';
 import { connectSpdy, serveSpdy } from '../../../../actors/objects/spdy/spdy-connection.ts';
 import { SkeinError } from '../../../../runtime/index.ts';
-import { createTestClock } from '../../api/gateway-fixture.ts';
+import { createTestClock } from '../../api/api-fixture.ts';
 import { createSpdyClient } from './spdy-test-client.ts';
 
 const block = Buffer.from('block');

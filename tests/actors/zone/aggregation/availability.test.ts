@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import type { APIService } from '../../../../actors/kinds/apiregistration/api-service-fields.ts';
-import type { ServiceAnswer } from '../../../../actors/objects/services/service-client.ts';
-import { discoveryPath } from '../../../../actors/objects/services/extension-server.ts';
+import type { ServiceAnswer } from '../../../../actors/objects/routing/services/service-client.ts';
+import { discoveryPath } from '../../../../actors/objects/routing/services/extension-server.ts';
 import { judged, verdictOn } from '../../../../actors/zone/aggregation/availability.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';

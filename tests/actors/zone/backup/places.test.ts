@@ -4,8 +4,8 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { BackupPlace } from '../../../../actors/zone/backup/backup-place.ts';
-import { openBackupPlace } from '../../../../actors/zone/backup/places/open-place.ts';
+import type { BackupPlace } from '../../../../actors/zone/backup/backup-destination.ts';
+import { openBackupPlace } from '../../../../actors/zone/backup/destinations/open-destination.ts';
 import { startBucketServer } from './bucket-server.ts';
 import type { BucketServer } from './bucket-server.ts';
 

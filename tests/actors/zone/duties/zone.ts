@@ -17,7 +17,7 @@ import {
   SkeinError,
 } from '../../../../runtime/index.ts';
 import type { MemoryStore } from '../../objects/memory-store.ts';
-import { judgedStore, judgeOf } from '../judgement/judged-store.ts';
+import { judgedStore, judgeOf } from '../write-guard/guarded-store.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 
 /** Milliseconds a proposal takes, and a renewal. */

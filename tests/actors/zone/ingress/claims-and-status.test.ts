@@ -7,14 +7,14 @@ import { formatRejections, readRejections } from '../../../../actors/objects/ing
 import { createRouteWatch } from '../../../../actors/objects/ingress/route-watch.ts';
 import { routeOf } from '../../../../actors/objects/ingress/route-table.ts';
 import type { GatewayRoute } from '../../../../actors/objects/ingress/gateway/gateway-kinds.ts';
-import { createPortWatch } from '../../../../actors/objects/network/port-watch.ts';
+import { createPortWatch } from '../../../../actors/objects/routing/port-watch.ts';
 import type { KindAndObject } from '../../../../actors/objects/objects.ts';
 import { objectKey, storeKey } from '../../../../actors/objects/store/object-keys.ts';
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
 import type { Note } from '../../../../actors/zone/duties/controller.ts';
-import { acmeWishes } from '../../../../actors/zone/ingress/acme/acme-wishes.ts';
+import { acmeWishes } from '../../../../actors/zone/ingress/acme/certificate-requests.ts';
 import { gatewayController } from '../../../../actors/zone/ingress/gateway/gateway-controller.ts';
-import { ingressNotes } from '../../../../actors/zone/ingress/ingress-notes.ts';
+import { ingressNotes } from '../../../../actors/zone/ingress/ingress-events.ts';
 import { createSeededRandom } from '../../../../runtime/index.ts';
 import {
   classes,

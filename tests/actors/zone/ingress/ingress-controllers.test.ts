@@ -4,15 +4,15 @@ import assert from 'node:assert/strict';
 import type { Ingress } from 'kubernetes-types/networking/v1.d.ts';
 import { createRouteWatch } from '../../../../actors/objects/ingress/route-watch.ts';
 import type { KindAndObject, ObjectView } from '../../../../actors/objects/objects.ts';
-import { acmeWishes } from '../../../../actors/zone/ingress/acme/acme-wishes.ts';
+import { acmeWishes } from '../../../../actors/zone/ingress/acme/certificate-requests.ts';
 import { GATEWAY_KINDS } from '../../../../actors/objects/ingress/gateway/gateway-kinds.ts';
 import type { GatewayCondition } from '../../../../actors/objects/ingress/gateway/gateway-kinds.ts';
 import {
   gatewayStatus,
   routeStatus,
 } from '../../../../actors/zone/ingress/gateway/gateway-status.ts';
-import { ingressNotes } from '../../../../actors/zone/ingress/ingress-notes.ts';
-import { createPortWatch } from '../../../../actors/objects/network/port-watch.ts';
+import { ingressNotes } from '../../../../actors/zone/ingress/ingress-events.ts';
+import { createPortWatch } from '../../../../actors/objects/routing/port-watch.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 import { ingressStatusController } from '../../../../actors/zone/ingress/ingress-status-controller.ts';
 import { createSeededRandom } from '../../../../runtime/index.ts';

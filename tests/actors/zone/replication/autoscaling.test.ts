@@ -7,14 +7,14 @@ import type {
   HPAScalingRules,
 } from 'kubernetes-types/autoscaling/v2.d.ts';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
-import type { UsageCollection } from '../../../../actors/objects/node-usage.ts';
+import type { UsageCollection } from '../../../../actors/objects/metrics/node-usage.ts';
 import { uidOfNamespace } from '../../../../actors/objects/namespace-uid.ts';
-import type { AskService } from '../../../../actors/objects/services/service-client.ts';
-import type { LeafQuestion, LeafSeries, LeafSource } from '../../../../actors/series/leaf.ts';
+import type { AskService } from '../../../../actors/objects/routing/services/service-client.ts';
+import type { LeafQuestion, LeafSeries, LeafSource } from '../../../../actors/promql/leaf.ts';
 import type { Target } from '../../../../actors/zone/replication/autoscaling/replica-proposal.ts';
 import { proposeReplicas } from '../../../../actors/zone/replication/autoscaling/replica-proposal.ts';
-import { paceOf } from '../../../../actors/zone/replication/autoscaling/scaling-pace.ts';
-import type { Wish } from '../../../../actors/zone/replication/autoscaling/scaling-pace.ts';
+import { paceOf } from '../../../../actors/zone/replication/autoscaling/scaling-behavior.ts';
+import type { Wish } from '../../../../actors/zone/replication/autoscaling/scaling-behavior.ts';
 import { ok } from '../../../../runtime/index.ts';
 import { createCluster, testDeployment } from './cluster.ts';
 import type { Cluster } from './cluster.ts';

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
-import { allocationKey } from '../../../../actors/objects/allocation.ts';
-import type { NodeAllocation } from '../../../../actors/objects/allocation.ts';
+import { allocationKey } from '../../../../actors/objects/scheduling/allocation.ts';
+import type { NodeAllocation } from '../../../../actors/objects/scheduling/allocation.ts';
 import {
   AWAITING_FENCE,
   FENCE_UNKNOWN,

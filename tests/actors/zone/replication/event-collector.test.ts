@@ -6,7 +6,7 @@ import { timestamp } from '../../../../actors/kinds/meta/meta.ts';
 import { EVENT_KEPT_MS } from '../../../../actors/objects/event-recording.ts';
 import type { Objects } from '../../../../actors/objects/objects.ts';
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
-import { sandboxFailures } from '../../../../actors/node/doctor/sandbox-failures.ts';
+import { sandboxFailures } from '../../../../actors/node/health/sandbox-failures.ts';
 import { eventCollector } from '../../../../actors/zone/replication/garbage-collection/event-collector.ts';
 import { ownerCollector } from '../../../../actors/zone/replication/garbage-collection/owner-collector.ts';
 import { createSeededRandom } from '../../../../runtime/seeded-random.ts';

@@ -1,7 +1,10 @@
 // What a node does for pods, without processes: makes bound ones Running and Ready, ends those to be deleted.
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
-import { allocationKey, releaseTransaction } from '../../../../actors/objects/allocation.ts';
+import {
+  allocationKey,
+  releaseTransaction,
+} from '../../../../actors/objects/scheduling/allocation.ts';
 import { isPodTerminal } from '../../../../actors/kinds/pod/pod-status.ts';
 import { timestamp } from '../../../../actors/kinds/meta/meta.ts';
 import type { ZonePeer } from '../duties/zone.ts';

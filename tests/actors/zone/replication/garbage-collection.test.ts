@@ -2,13 +2,13 @@
 
 import assert from 'node:assert/strict';
 import type { Pod, Toleration } from 'kubernetes-types/core/v1.d.ts';
-import { allocationKey } from '../../../../actors/objects/allocation.ts';
+import { allocationKey } from '../../../../actors/objects/scheduling/allocation.ts';
 import { evictionDueMs } from '../../../../actors/zone/replication/node-lifecycle/tolerance.ts';
 import {
   judge,
   lostNode,
   returnedNode,
-} from '../../../../actors/zone/replication/node-lifecycle/node-judgement.ts';
+} from '../../../../actors/zone/replication/node-lifecycle/node-health.ts';
 import { reconcileFinished } from '../../../../actors/zone/replication/garbage-collection/finished-pod-collector.ts';
 import { reconcileOwnership } from '../../../../actors/zone/replication/garbage-collection/owner-collector.ts';
 import { reconcileSigningRequest } from '../../../../actors/zone/replication/garbage-collection/signing-request-collector.ts';

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import type { KindName } from '../../../../actors/kinds/kinds.ts';
-import { parseQuantity } from '../../../../actors/kinds/values/quantity.ts';
+import { parseQuantity } from '../../../../actors/values/quantity.ts';
 import { usedOf } from '../../../../actors/objects/pod-admission/quota.ts';
 import { storeKey } from '../../../../actors/objects/store/object-keys.ts';
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';

@@ -1,15 +1,19 @@
 // A Deployment of several zones, as one of them runs it: its part of the copies, and a status that is the whole.
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
-import { charterKey, ownZoneKey } from '../../../../actors/objects/zones/charter.ts';
-import type { Charter } from '../../../../actors/objects/zones/charter.ts';
+import { charterKey, ownZoneKey } from '../../../../actors/objects/federation/charter.ts';
+import type { Charter } from '../../../../actors/objects/federation/charter.ts';
 import {
   countsKey,
   countsOf,
   sharesKey,
   standingKey,
-} from '../../../../actors/objects/zones/zone-records.ts';
-import type { Counts, Shares, Standing } from '../../../../actors/objects/zones/zone-records.ts';
+} from '../../../../actors/objects/federation/zone-records.ts';
+import type {
+  Counts,
+  Shares,
+  Standing,
+} from '../../../../actors/objects/federation/zone-records.ts';
 import type { Cluster } from './cluster.ts';
 import { createCluster, testDeployment } from './cluster.ts';
 

@@ -8,7 +8,7 @@ import type { Controller } from '../../../../actors/zone/duties/controller.ts';
 import { coreEndpointsController } from '../../../../actors/zone/replication/endpoints/core-endpoints-controller.ts';
 import { endpointsController } from '../../../../actors/zone/replication/endpoints/endpoints-controller.ts';
 import { mirroringController } from '../../../../actors/zone/replication/endpoints/mirroring-controller.ts';
-import { serviceRangeController } from '../../../../actors/zone/addressing/service-range-controller.ts';
+import { serviceRangeController } from '../../../../actors/zone/routing/addressing/service-range-controller.ts';
 import { createSeededRandom } from '../../../../runtime/index.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 import { testService } from './cluster.ts';

@@ -1,10 +1,10 @@
 // The scheduler's view follows what changes, though it looks at nothing else.
 
 import { deepEqual, equal } from 'node:assert/strict';
-import { allocationKey } from '../../../../actors/objects/allocation.ts';
+import { allocationKey } from '../../../../actors/objects/scheduling/allocation.ts';
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
 import { createClusterReader } from '../../../../actors/zone/scheduling/cluster-reader.ts';
-import { createCensus } from '../../../../actors/zone/scheduling/company/census.ts';
+import { createCensus } from '../../../../actors/zone/scheduling/affinity/pod-counts.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 import { testNode } from '../replication/cluster.ts';
 

@@ -2,14 +2,14 @@
 
 import type { Node, Pod, PodSpec } from 'kubernetes-types/core/v1.d.ts';
 import type { PodDisruptionBudget } from 'kubernetes-types/policy/v1.d.ts';
-import type { NodeAllocation } from '../../../../actors/objects/allocation.ts';
+import type { NodeAllocation } from '../../../../actors/objects/scheduling/allocation.ts';
 import type {
   ClusterView,
   NodeLoad,
   NodeView,
 } from '../../../../actors/zone/scheduling/cluster-view.ts';
 import { healthyPodsOf } from '../../../../actors/zone/scheduling/healthy-pods.ts';
-import { createCensus } from '../../../../actors/zone/scheduling/company/census.ts';
+import { createCensus } from '../../../../actors/zone/scheduling/affinity/pod-counts.ts';
 import type { KindName, KubernetesObject } from '../../../../actors/kinds/kinds.ts';
 import type { Labels } from '../../../../actors/kinds/values/label-selectors.ts';
 import { encodeObject } from '../../../../actors/objects/store/object-codec.ts';

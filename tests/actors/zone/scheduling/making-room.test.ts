@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
-import { levelKey } from '../../../../consensus/store/levels.ts';
+import { levelKey } from '../../../../consensus/store/format-levels.ts';
 import { createSeededRandom } from '../../../../runtime/index.ts';
 import { isPodActive } from '../../../../actors/kinds/pod/pod-status.ts';
 import { createCluster, testDeployment } from '../replication/cluster.ts';

@@ -1,8 +1,8 @@
 // The scheduler as a duty: it says why a pod waits, tries again when that may have changed, and survives lost races.
 
 import assert from 'node:assert/strict';
-import { allocationKey } from '../../../../actors/objects/allocation.ts';
-import type { NodeAllocation } from '../../../../actors/objects/allocation.ts';
+import { allocationKey } from '../../../../actors/objects/scheduling/allocation.ts';
+import type { NodeAllocation } from '../../../../actors/objects/scheduling/allocation.ts';
 import { storeKey } from '../../../../actors/objects/store/object-keys.ts';
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
 import { schedulerActor } from '../../../../actors/zone/scheduling/scheduler-actor.ts';

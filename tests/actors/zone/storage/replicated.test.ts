@@ -1,21 +1,21 @@
 // Claims of the class `replicated` in a whole zone: controllers, scheduler, and a keeper of copies for each node, in virtual time.
 
 import assert from 'node:assert/strict';
-import { copiesActor } from '../../../../actors/node/copies/copies-actor.ts';
-import type { CopiesMessage } from '../../../../actors/node/copies/copies-actor.ts';
-import type { CopyDevices } from '../../../../actors/node/copies/copy-devices.ts';
-import type { Wish } from '../../../../actors/node/copies/copy-work.ts';
+import { copiesActor } from '../../../../actors/node/storage/drbd/replicas-actor.ts';
+import type { CopiesMessage } from '../../../../actors/node/storage/drbd/replicas-actor.ts';
+import type { CopyDevices } from '../../../../actors/node/storage/drbd/replica-devices.ts';
+import type { Wish } from '../../../../actors/node/storage/drbd/replica-state.ts';
 import { findCondition } from '../../../../actors/kinds/meta/conditions.ts';
 import {
   currentNodes,
   nodesWithCopies,
   REPLICATED,
 } from '../../../../actors/objects/storage/replicated-volumes.ts';
-import { allCopies } from '../../../../actors/objects/storage/volume-copies.ts';
+import { allCopies } from '../../../../actors/objects/storage/volume-replicas.ts';
 import { createSeededRandom, failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { ActorRef } from '../../../../runtime/index.ts';
-import { createSimulatedCopies } from '../../../simulation/simulated-copies.ts';
-import type { SimulatedCopies } from '../../../simulation/simulated-copies.ts';
+import { createSimulatedCopies } from '../../../simulation/simulated-replicas.ts';
+import type { SimulatedCopies } from '../../../simulation/simulated-replicas.ts';
 import { claimingPod, createStorageCluster, testClaim } from './storage-cluster.ts';
 import type { StorageCluster } from './storage-cluster.ts';
 

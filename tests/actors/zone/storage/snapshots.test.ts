@@ -13,7 +13,7 @@ import type {
   SnapshotContent,
   VolumeSnapshot,
 } from '../../../../actors/zone/storage/snapshots/snapshot-kinds.ts';
-import { bound } from '../../../../actors/objects/volume-claims.ts';
+import { bound } from '../../../../actors/objects/storage/volume-claims.ts';
 import { createStorageCluster, testClaim } from './storage-cluster.ts';
 import type { StorageCluster } from './storage-cluster.ts';
 

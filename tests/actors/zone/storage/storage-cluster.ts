@@ -5,12 +5,12 @@ import type {
   PersistentVolumeClaimSpec,
   Pod,
 } from 'kubernetes-types/core/v1.d.ts';
-import { localProvisioner } from '../../../../actors/node/containers/volumes/local-provisioner.ts';
+import { localProvisioner } from '../../../../actors/node/storage/local/local-provisioner.ts';
 import { createNodeVolumes } from '../../../../actors/node/containers/volumes/node-volumes.ts';
 import type { NodeVolumes } from '../../../../actors/node/containers/volumes/node-volumes.ts';
 import type { VolumeDisk } from '../../../../actors/node/containers/volumes/volume-disk.ts';
 import type { Stored } from '../../../../actors/kinds/kinds.ts';
-import { LOCAL_STORAGE_KEY } from '../../../../actors/objects/volume-claims.ts';
+import { LOCAL_STORAGE_KEY } from '../../../../actors/objects/storage/volume-claims.ts';
 import { storageDuties } from '../../../../actors/zone/storage/storage-duties.ts';
 import { createRingLogger, ok } from '../../../../runtime/index.ts';
 import { createSimulatedVolumeHost } from '../../../simulation/simulated-volume-disk.ts';

@@ -5,7 +5,7 @@ import {
   nodeOfLocalVolume,
   SELECTED_NODE,
   storageBytes,
-} from '../../../../actors/objects/volume-claims.ts';
+} from '../../../../actors/objects/storage/volume-claims.ts';
 import type { Objects } from '../../../../actors/objects/objects.ts';
 import { schedulingDuties } from '../../../../actors/zone/scheduling/scheduler-actor.ts';
 import { createSeededRandom, pick } from '../../../../runtime/index.ts';

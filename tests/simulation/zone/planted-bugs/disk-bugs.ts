@@ -2,7 +2,7 @@
 
 import type { Disk, DiskFile } from '../../../../consensus/log/disk.ts';
 import type { LogStorage, RecoveredLog } from '../../../../consensus/log/log-storage.ts';
-import type { ReplicaParts } from '../../../../consensus/replica/replica-parts.ts';
+import type { ReplicaParts } from '../../../../consensus/replica/replica-dependencies.ts';
 import type { PlantedBug } from './planted-bug.ts';
 
 const withLog =

@@ -5,7 +5,7 @@
 
 import { join } from 'node:path';
 import { packageProgram, SkeinError } from '../../../../../runtime/index.ts';
-import { distantMount } from './distant-mount.ts';
+import { distantMount } from './remote-mount.ts';
 import { doFileTask } from './file-task.ts';
 import type { FileTask } from './file-task.ts';
 import { runWithin } from './limited-program.ts';

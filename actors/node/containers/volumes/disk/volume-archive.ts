@@ -5,7 +5,7 @@ import { PassThrough } from 'node:stream';
 import type { Readable } from 'node:stream';
 import { failed, ok, SkeinError } from '../../../../../runtime/index.ts';
 import type { Result } from '../../../../../runtime/index.ts';
-import { spawnUnprotected } from '../../../../objects/processes/peer-protection.ts';
+import { spawnUnprotected } from '../../../../objects/containers/processes/peer-protection.ts';
 
 const COMPLAINT_LIMIT = 4_096;
 /** Whoever fills a volume and says nothing for so long has gone. */

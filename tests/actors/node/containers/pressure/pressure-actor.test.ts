@@ -5,9 +5,9 @@ import { describe, it } from 'mocha';
 import type { ContainerStatus } from '../../../../../actors/node/containers/driver/container-driver.ts';
 import type { HeldImage } from '../../../../../actors/objects/images/image-store.ts';
 import { pressureActor } from '../../../../../actors/node/containers/pressure/pressure-actor.ts';
-import type { Victim } from '../../../../../actors/node/containers/pressure/relief.ts';
+import type { Victim } from '../../../../../actors/node/containers/pressure/reclaim.ts';
 import type { PodDisk } from '../../../../../actors/node/containers/pressure/storage-limits.ts';
-import type { MachineState } from '../../../../../actors/objects/machine-state.ts';
+import type { MachineState } from '../../../../../actors/objects/containers/machine-state.ts';
 import type { Stored } from '../../../../../actors/kinds/kinds.ts';
 import {
   createActorSystem,

@@ -10,7 +10,7 @@ import type { Stored } from '../../../../../actors/kinds/kinds.ts';
 import { createPodKey } from '../../../../../actors/node/containers/volumes/node-pod-keys.ts';
 import { createNodeVolumes } from '../../../../../actors/node/containers/volumes/node-volumes.ts';
 import type { NodeVolumes } from '../../../../../actors/node/containers/volumes/node-volumes.ts';
-import { refuseOwn } from '../../../../../actors/zone/judgement/own-writes.ts';
+import { refuseOwn } from '../../../../../actors/zone/write-guard/own-writes.ts';
 import { createRingLogger, createSimulation, ok } from '../../../../../runtime/index.ts';
 import type { SimulatedPeer, Simulation } from '../../../../../runtime/index.ts';
 import {

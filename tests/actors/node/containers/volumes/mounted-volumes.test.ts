@@ -26,7 +26,7 @@ import {
   failed,
   SkeinError,
 } from '../../../../../runtime/index.ts';
-import { HANG_MS } from '../../../../patience.ts';
+import { HANG_MS } from '../../../../timeouts.ts';
 import { valueOf } from '../driver-compliance.ts';
 import { needsMounts } from './disk-harness.ts';
 import { mountHung } from './hung-mount.ts';

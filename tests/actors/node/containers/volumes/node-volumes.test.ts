@@ -4,18 +4,18 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Container, Pod, PodSpec } from 'kubernetes-types/core/v1.d.ts';
-import { createBroughtVolumes } from '../../../../../actors/node/containers/volumes/brought-volumes.ts';
+import { createBroughtVolumes } from '../../../../../actors/node/containers/volumes/attached-volumes.ts';
 import type {
   BroughtRecord,
   BroughtVolumes,
-} from '../../../../../actors/node/containers/volumes/brought-volumes.ts';
+} from '../../../../../actors/node/containers/volumes/attached-volumes.ts';
 import { createNodeVolumes } from '../../../../../actors/node/containers/volumes/node-volumes.ts';
 import type { NodeVolumes } from '../../../../../actors/node/containers/volumes/node-volumes.ts';
 import type { Mount } from '../../../../../actors/node/containers/driver/container-config.ts';
 import type { PodSandbox } from '../../../../../actors/node/containers/driver/container-driver.ts';
-import type { AccountClaims } from '../../../../../actors/objects/account-claims.ts';
+import type { AccountClaims } from '../../../../../actors/objects/pki/account-claims.ts';
 import type { VolumeDisk } from '../../../../../actors/node/containers/volumes/volume-disk.ts';
-import type { VolumeBringer } from '../../../../../actors/objects/storage/volume-bringer.ts';
+import type { VolumeBringer } from '../../../../../actors/objects/storage/volume-attacher.ts';
 import {
   createRingLogger,
   createSimulation,

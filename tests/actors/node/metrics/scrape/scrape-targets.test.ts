@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { scrapeTargets } from '../../../../../actors/node/metrics/scrape/scrape-targets.ts';
 import type { PodPlace } from '../../../../../actors/node/metrics/scrape/scrape-targets.ts';
 import type { KindId, KubernetesObject } from '../../../../../actors/kinds/kinds.ts';
-import { labelValue } from '../../../../../actors/series/labels.ts';
+import { labelValue } from '../../../../../actors/promql/labels.ts';
 
 type Objects = Partial<Record<string, readonly KubernetesObject[]>>;
 

@@ -11,7 +11,7 @@ import {
   layOut,
   openTable,
 } from '../../../../../actors/node/metrics/store/series-head.ts';
-import { NO_VALUE } from '../../../../../actors/series/leaf.ts';
+import { NO_VALUE } from '../../../../../actors/promql/leaf.ts';
 import { withoutPauses } from '../store-fixture.ts';
 
 function target(limit = 100, isOwn = false) {

@@ -1,7 +1,7 @@
 // Series outlive restarts, power failures, full disks and clocks that jump; what is lost is little, and said.
 
 import assert from 'node:assert/strict';
-import { createPeerAnswers } from '../../../../../actors/node/metrics/questions/peer-answers.ts';
+import { createPeerAnswers } from '../../../../../actors/node/metrics/queries/local-results.ts';
 import type { SeriesStore } from '../../../../../actors/node/metrics/store/series-store.ts';
 import { createStoreFixture, PERIOD_MS } from '../store-fixture.ts';
 

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { NO_VALUE } from '../../../../../actors/series/leaf.ts';
+import { NO_VALUE } from '../../../../../actors/promql/leaf.ts';
 import {
   createValueColumns,
   readValues,

@@ -11,7 +11,7 @@ import {
   ok,
   SkeinError,
 } from '../../../../../runtime/index.ts';
-import { FIRST_NETWORK } from '../../../../../actors/objects/network/zone-network.ts';
+import { FIRST_NETWORK } from '../../../../../actors/objects/routing/zone-network.ts';
 import { view } from './cluster-zone.ts';
 
 describe('the address for names', () => {

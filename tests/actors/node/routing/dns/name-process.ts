@@ -1,6 +1,6 @@
 // A machine's name server as a process, in that machine's network. Its address is its argument.
 
-import { createNameServer } from '../../../../../actors/node/routing/dns/name-server.ts';
+import { createNameServer } from '../../../../../actors/node/routing/dns/dns-server.ts';
 import { createNodeDnsSockets } from '../../../../../actors/node/routing/dns/node-dns-sockets.ts';
 import { view } from './cluster-zone.ts';
 

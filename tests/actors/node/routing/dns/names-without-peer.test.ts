@@ -6,12 +6,12 @@ import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { nameChanges, namePackets } from '../../../../../actors/node/routing/dns/name-packets.ts';
-import { nameReliefActor } from '../../../../../actors/node/routing/dns/name-relief-actor.ts';
-import { createNftPacketProgram } from '../../../../../actors/node/routing/packets/nft-packet-program.ts';
-import { createPacketWriter } from '../../../../../actors/node/routing/packets/packet-writer.ts';
-import type { PacketWriter } from '../../../../../actors/node/routing/packets/packet-writer.ts';
-import { createPodWayBoard } from '../../../../../actors/node/routing/pods/pod-ways.ts';
+import { nameChanges, namePackets } from '../../../../../actors/node/routing/dns/dns-rules.ts';
+import { nameReliefActor } from '../../../../../actors/node/routing/dns/dns-failover-actor.ts';
+import { createNftPacketProgram } from '../../../../../actors/node/routing/nftables/nft-process.ts';
+import { createPacketWriter } from '../../../../../actors/node/routing/nftables/ruleset-writer.ts';
+import type { PacketWriter } from '../../../../../actors/node/routing/nftables/ruleset-writer.ts';
+import { createPodWayBoard } from '../../../../../actors/node/routing/pod-network/pod-paths.ts';
 import {
   createActorSystem,
   createImmediateDispatcher,

@@ -5,7 +5,7 @@ import { PassThrough } from 'node:stream';
 import { createBalancer } from '../../../../../actors/node/routing/balancer.ts';
 import { createForwarder } from '../../../../../actors/node/routing/forwarder.ts';
 import type { Reach } from '../../../../../actors/node/routing/forwarder.ts';
-import { createPolicyJudge } from '../../../../../actors/node/routing/policies/policy-judge.ts';
+import { createPolicyJudge } from '../../../../../actors/node/routing/policies/policy-evaluator.ts';
 import type { Route } from '../../../../../actors/node/routing/route-table.ts';
 import { ok } from '../../../../../runtime/index.ts';
 import { createOwnTime } from '../../../../own-time.ts';

@@ -7,13 +7,13 @@ import type {
   Family,
   PacketChange,
   PacketRules,
-} from '../../../../../actors/node/routing/packets/packet-rules.ts';
+} from '../../../../../actors/node/routing/nftables/ruleset.ts';
 import {
   createPolicyMemory,
   policiesActor,
 } from '../../../../../actors/node/routing/policies/policies-actor.ts';
 import { CLUSTER_POLICY } from '../../../../../actors/node/routing/policies/policies-in-view.ts';
-import { policyPart } from '../../../../../actors/node/routing/policies/policy-part.ts';
+import { policyPart } from '../../../../../actors/node/routing/policies/base-rules.ts';
 import { createRunningPods } from '../../../../../actors/node/routing/policies/running-pods.ts';
 import {
   createActorSystem,

@@ -3,7 +3,7 @@
 import type { KindId, KubernetesObject } from '../../../../../actors/kinds/kinds.ts';
 import { withStanding } from '../../../../../actors/kinds/custom/accepted-names.ts';
 import { CLUSTER_POLICY } from '../../../../../actors/node/routing/policies/policies-in-view.ts';
-import { clusterPolicyDefinition } from '../../../../../actors/zone/policies/cluster-policy-definition.ts';
+import { clusterPolicyDefinition } from '../../../../../actors/zone/routing/policies/cluster-policy-definition.ts';
 import type { Objects } from '../../../../../actors/objects/objects.ts';
 import { storeKey } from '../../../../../actors/objects/store/object-keys.ts';
 import { createObjects } from '../../../../../actors/objects/store/object-store.ts';

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import type { NetworkPolicy, NetworkPolicyIngressRule } from 'kubernetes-types/networking/v1.d.ts';
 import { validatePolicySize } from '../../../../../actors/kinds/networking/network-policy-validation.ts';
-import type { PacketChange } from '../../../../../actors/node/routing/packets/packet-rules.ts';
+import type { PacketChange } from '../../../../../actors/node/routing/nftables/ruleset.ts';
 import { createKernelPolicies } from '../../../../../actors/node/routing/policies/kernel-policies.ts';
 import { createRunningPods } from '../../../../../actors/node/routing/policies/running-pods.ts';
 import { createPolicyCluster, podOf } from './policy-cluster.ts';

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { createKernelPolicies } from '../../../../../actors/node/routing/policies/kernel-policies.ts';
-import { policyPart } from '../../../../../actors/node/routing/policies/policy-part.ts';
+import { policyPart } from '../../../../../actors/node/routing/policies/base-rules.ts';
 import { createRunningPods } from '../../../../../actors/node/routing/policies/running-pods.ts';
-import { createPacketTable } from '../../../../../actors/node/routing/packets/packet-table.ts';
+import { createPacketTable } from '../../../../../actors/node/routing/nftables/table-state.ts';
 import { machineTrouble } from '../../../../containerd/machine.ts';
 import { skipBecause } from '../../../../skip-because.ts';
 import { createPodNetworks } from './pod-networks.ts';

@@ -1,9 +1,9 @@
 // What the kernel is told of Services over several lives of who tells it, and which flows are ended.
 
 import assert from 'node:assert/strict';
-import type { PacketChange } from '../../../../../actors/node/routing/packets/packet-rules.ts';
+import type { PacketChange } from '../../../../../actors/node/routing/nftables/ruleset.ts';
 import { createKernelServices } from '../../../../../actors/node/routing/services/kernel-services.ts';
-import type { Place } from '../../../../../actors/node/routing/services/service-places.ts';
+import type { Place } from '../../../../../actors/node/routing/services/frontends.ts';
 import { ok } from '../../../../../runtime/index.ts';
 
 const place = (address: string, pods: readonly string[], protocol: 'TCP' | 'UDP'): Place => ({

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { allowLoops } from '../../../../../actors/node/routing/services/network-commands.ts';
+import { allowLoops } from '../../../../../actors/node/routing/services/hairpin.ts';
 
 const run = promisify(execFile);
 

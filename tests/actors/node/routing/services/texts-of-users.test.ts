@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { routesOf } from '../../../../../actors/node/routing/route-table.ts';
-import { hostPortPlaces } from '../../../../../actors/node/routing/services/pods-here.ts';
-import { directAddress } from '../../../../../actors/node/routing/services/service-places.ts';
+import { hostPortPlaces } from '../../../../../actors/node/routing/services/local-pods.ts';
+import { directAddress } from '../../../../../actors/node/routing/services/frontends.ts';
 import type { Stored } from '../../../../../actors/kinds/kinds.ts';
 
 const outlook = {

@@ -1,9 +1,9 @@
 // What zones do by themselves: give votes, notice that a zone is lost, and take over its homes.
 
 import assert from 'node:assert/strict';
-import { charterKey } from '../../../../../actors/objects/zones/charter.ts';
-import type { Charter } from '../../../../../actors/objects/zones/charter.ts';
-import { holdsHome } from '../../../../../actors/objects/zones/home.ts';
+import { charterKey } from '../../../../../actors/objects/federation/charter.ts';
+import type { Charter } from '../../../../../actors/objects/federation/charter.ts';
+import { holdsHome } from '../../../../../actors/objects/federation/home-zone.ts';
 import { voteOf } from '../../../../../actors/zone/federation/charter/vote.ts';
 import { ok } from '../../../../../runtime/index.ts';
 import { createTiedTrio } from './zones-in-time.ts';

@@ -1,11 +1,11 @@
 // Zones that are gone for good: taken out by the votes of the others, or given up by the last one that is left.
 
 import assert from 'node:assert/strict';
-import type { Charter } from '../../../../../actors/objects/zones/charter.ts';
-import { holdsHome } from '../../../../../actors/objects/zones/home.ts';
+import type { Charter } from '../../../../../actors/objects/federation/charter.ts';
+import { holdsHome } from '../../../../../actors/objects/federation/home-zone.ts';
 import { ok } from '../../../../../runtime/index.ts';
 import type { Result } from '../../../../../runtime/index.ts';
-import { entryOf } from './tied-desks.ts';
+import { entryOf } from './charter-clients.ts';
 import { createTiedTrio } from './zones-in-time.ts';
 import type { ZonesInTime } from './zones-in-time.ts';
 

@@ -3,7 +3,7 @@ import {
   correctedEntry,
   currentAddresses,
 } from '../../../../../actors/zone/federation/charter/own-entry.ts';
-import type { ZoneEntry } from '../../../../../actors/objects/zones/charter.ts';
+import type { ZoneEntry } from '../../../../../actors/objects/federation/charter.ts';
 
 const keys = { membershipKey: 'old', apiAuthority: 'old PEM' };
 const written: ZoneEntry = { cluster: 'c', ...keys, addresses: ['a:1', 'b:1'], isDrained: true };

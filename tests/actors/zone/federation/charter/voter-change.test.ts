@@ -1,7 +1,7 @@
 // A zone is lost between the two steps of a change of voters: the new voters finish it, and fail over.
 
 import assert from 'node:assert/strict';
-import { holdsHome } from '../../../../../actors/objects/zones/home.ts';
+import { holdsHome } from '../../../../../actors/objects/federation/home-zone.ts';
 import { ok } from '../../../../../runtime/index.ts';
 import { createJoinedZones } from './zones-in-time.ts';
 import type { ZonesInTime } from './zones-in-time.ts';

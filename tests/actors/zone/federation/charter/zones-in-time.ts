@@ -1,18 +1,21 @@
 // Whole zones in virtual time, tied in memory: each has one peer with a desk and the charter's duty.
 
-import { charterOf } from '../../../../../actors/objects/zones/charter.ts';
-import type { Charter, CharterDesk } from '../../../../../actors/objects/zones/charter.ts';
-import { coveredPrefix, followedPrefix } from '../../../../../actors/objects/zones/home.ts';
-import { createCharterDesk } from '../../../../../actors/zone/federation/charter/charter-desk.ts';
+import { charterOf } from '../../../../../actors/objects/federation/charter.ts';
+import type { Charter, CharterDesk } from '../../../../../actors/objects/federation/charter.ts';
+import {
+  coveredPrefix,
+  followedPrefix,
+} from '../../../../../actors/objects/federation/home-zone.ts';
+import { createCharterDesk } from '../../../../../actors/zone/federation/charter/charter-client.ts';
 import { charterDuty } from '../../../../../actors/zone/federation/charter/charter-duty.ts';
 import { levelKey, NEWEST_LEVEL } from '../../../../../consensus/index.ts';
 import { createSimulation, ok } from '../../../../../runtime/index.ts';
 import type { Result } from '../../../../../runtime/index.ts';
-import { createTiedZones } from '../../../../mesh/ties/memory-ties.ts';
-import type { TiedZones } from '../../../../mesh/ties/memory-ties.ts';
+import { createTiedZones } from '../../../../mesh/federation/memory-federation.ts';
+import type { TiedZones } from '../../../../mesh/federation/memory-federation.ts';
 import { createZone } from '../../duties/zone.ts';
 import type { Zone } from '../../duties/zone.ts';
-import { entryOf } from './tied-desks.ts';
+import { entryOf } from './charter-clients.ts';
 
 export interface ZoneInTime {
   readonly zone: Zone;

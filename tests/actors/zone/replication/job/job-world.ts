@@ -10,7 +10,7 @@ import type { ObjectWrite } from '../../../../../actors/objects/objects.ts';
 import { createObjects } from '../../../../../actors/objects/store/object-store.ts';
 import type { ObjectStore } from '../../../../../actors/objects/store/object-store.ts';
 import type { Moment, Note } from '../../../../../actors/zone/duties/controller.ts';
-import { lawfulPlan } from '../../../../../actors/zone/duties/lawful-plan.ts';
+import { lawfulPlan } from '../../../../../actors/zone/duties/plan-rules.ts';
 import { jobController } from '../../../../../actors/zone/replication/job/job-controller.ts';
 import { createSeededRandom } from '../../../../../runtime/index.ts';
 import { createMemoryStore } from '../../../objects/memory-store.ts';

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { JobSpec } from 'kubernetes-types/batch/v1.d.ts';
-import { levelKey } from '../../../../../consensus/store/levels.ts';
+import { levelKey } from '../../../../../consensus/store/format-levels.ts';
 import { prepareCreate } from '../../../../../actors/kinds/write-preparation.ts';
 import { isPodActive, isPodHolding } from '../../../../../actors/kinds/pod/pod-status.ts';
 import { createCluster, testDeployment } from '../../replication/cluster.ts';

@@ -9,7 +9,7 @@ import { createObjects } from '../../../../../actors/objects/store/object-store.
 import { bindings } from '../../../../../actors/zone/scheduling/binding.ts';
 import type { ClusterView } from '../../../../../actors/zone/scheduling/cluster-view.ts';
 import { createClusterReader } from '../../../../../actors/zone/scheduling/cluster-reader.ts';
-import { createCensus } from '../../../../../actors/zone/scheduling/company/census.ts';
+import { createCensus } from '../../../../../actors/zone/scheduling/affinity/pod-counts.ts';
 import { pendingPod } from '../../../../../actors/zone/scheduling/demand.ts';
 import { explainPod } from '../../../../../actors/zone/scheduling/explanation.ts';
 import { schedule } from '../../../../../actors/zone/scheduling/schedule.ts';

@@ -1,0 +1,350 @@
+// The Kubernetes API as a function from requests to answers, without sockets.
+//
+//   request --> who? --> which route? --> may they? --> discovery | Skein's own | one of the kinds --> answer
+//                 any stage may throw a StatusError, which becomes the answer
+
+import { asSkeinError, SkeinError, createTurns } from '../../runtime/index.ts';
+import { admissionRevision } from '../objects/store/admission-record.ts';
+import { closed } from '../objects/store/sealing/closed-secret.ts';
+import { isCustom } from '../kinds/kinds.ts';
+import { deprecationOf } from '../kinds/warnings/kind-warnings.ts';
+import { createTokenReview } from './accounts/token-review.ts';
+import { answerApiServices } from './aggregation/api-service-requests.ts';
+import { createExtensionCatalog } from './aggregation/extension-catalog.ts';
+import { createExtensionServers, targetOf } from './aggregation/extension-servers.ts';
+import { createMergedCatalog } from './aggregation/merged-catalog.ts';
+import type { AuditEntry } from './audit/audit-log.ts';
+import { createAuditLog } from './audit/audit-log.ts';
+import { followRequest } from './audit/audit-trail.ts';
+import { authenticate, isAnonymous, whyAnonymous } from './authentication.ts';
+import { attributesOf } from './authorization/attributes.ts';
+import type { Attributes } from './authorization/attributes.ts';
+import { impersonated } from './authorization/impersonation.ts';
+import { mayNot } from './authorization/refusal.ts';
+import { createPresentCatalog } from './discovery/current-catalog.ts';
+import { answerPath } from './discovery/discovery.ts';
+import { writeAtHome } from './federation/forwarded-write.ts';
+import { checkGuest, homeOfWrite } from './federation/shared-write.ts';
+import type { Exchange } from './exchange.ts';
+import { refuseForeignSite } from './cross-site-requests.ts';
+import { warningHeaders } from './exchange.ts';
+import { answerExtra, isExtraRoute } from './extra-requests.ts';
+import { answerKind } from './kind-requests.ts';
+import { inAskedForm } from './content-negotiation.ts';
+import { createKeptItems } from './protobuf/encoded-cache.ts';
+import { createKindFinder } from './kind-finder.ts';
+import { createFlowControl } from './flow/flow-control.ts';
+import { createFlowOrder } from './flow/flow-order.ts';
+import { createLargeRequests } from './flow/large-requests.ts';
+import { tenantOf } from './flow/tenant.ts';
+import { createRequestAccount } from './request-labels.ts';
+import { createPublication } from './openapi/publication.ts';
+import type { GatewayCounters, GatewayOptions } from './options.ts';
+import { isPrometheusPath } from './prometheus/prometheus-path.ts';
+import type { ApiRequest, ApiResponse, User, ProxyTarget } from './request/api-request.ts';
+import { refusal } from './request/api-request.ts';
+import { checkTimeout, isPretty } from './request/parameters.ts';
+import type { ResourceRoute, Route } from './request/route.ts';
+import { parseRoute } from './request/route.ts';
+import {
+  badRequest,
+  fromSkeinError,
+  noSuchPath,
+  StatusError,
+  tooManyRequests,
+  unauthorized,
+} from './status.ts';
+import { REVIEWS, reviewOf } from './reviews/review-table.ts';
+import { answerReview } from './reviews/reviews.ts';
+import type { PodConnection } from './streams/pod-connection.ts';
+import { connectPod } from './streams/pod-connection.ts';
+import { answerProxy, proxyTarget } from './streams/proxy-target.ts';
+import type { Told } from './streams/one-way-websocket.ts';
+import { toldProtocol } from './streams/one-way-websocket.ts';
+import { createWatchCount } from './watch/watch-count.ts';
+import { ATTEMPTS_LIMIT } from './writes/commit.ts';
+import { DefinitionChanged } from './writes/definition-writes.ts';
+import { heapOfWrite } from './writes/write-limits.ts';
+
+export type UpgradeOutcome = (
+  | PodConnection
+  | { readonly type: 'proxy'; readonly target: ProxyTarget }
+  /** A log or a watch, sent as messages of this protocol. */
+  | { readonly type: 'told'; readonly told: Told; readonly protocol: string }
+  | { readonly type: 'refused'; readonly response: ApiResponse }
+) & {
+  /** To be called when the connection has ended. */
+  readonly ended?: () => void;
+};
+
+export interface Gateway {
+  /** Never rejects: every error becomes a Status. */
+  readonly handle: (request: ApiRequest) => Promise<ApiResponse>;
+  /**
+   * Handles a request with an Upgrade header: exec, attach, port-forward or log of a pod, a watch, or a proxied
+   * upgrade. Never rejects.
+   */
+  readonly upgrade: (request: ApiRequest) => Promise<UpgradeOutcome>;
+  readonly counters: () => GatewayCounters;
+}
+
+/** Code 500 means a bug: its cause is logged, and the client gets no details. */
+function refuse(options: GatewayOptions, request: ApiRequest, error: unknown): ApiResponse {
+  if (error instanceof StatusError) return refusal(error.status);
+  if (error instanceof SkeinError) {
+    return refusal(fromSkeinError(error, { group: '', plural: '', kind: '' }, '').status);
+  }
+  const { message } = asSkeinError(error);
+  options.log.error('request failed', {
+    method: request.method,
+    path: request.path,
+    why: message,
+    stack: error instanceof Error ? (error.stack ?? '') : '',
+  });
+  return refusal(
+    new StatusError(500, 'InternalError', `Internal error occurred: ${message}`).status,
+  );
+}
+
+/** What is known of a request, and the seat that it has. */
+interface Turn {
+  readonly entry: AuditEntry;
+  readonly leaveSeat: () => void;
+  readonly pause?: Exchange['pause'];
+}
+
+/** For requests that need no seat. */
+const standing = (entry: AuditEntry): Turn => ({ entry, leaveSeat: () => undefined });
+
+/** Handles the API requests of one peer. */
+export function createGateway(options: GatewayOptions): Gateway {
+  const { authorization } = options;
+  const takeTurns = createTurns();
+  const keptItems = createKeptItems(options.memoryBytes);
+  const count = createWatchCount();
+  const servers = createExtensionServers(options.objects.view);
+  const order = createFlowOrder(options.objects.view);
+  const flow = createFlowControl(options.clock, order.levels);
+  const enterLarge = createLargeRequests(options.clock, options.memoryBytes);
+  const kindAt = createKindFinder(options);
+  const own = createPresentCatalog(options.objects.view.kinds, REVIEWS, options.extras);
+  const offers = createExtensionCatalog(options, servers);
+  const catalog = createMergedCatalog(own, offers);
+  const counters = (): GatewayCounters => ({
+    watches: count.open(),
+    watchUse: count.use(),
+    ...flow.counters(),
+    levels: order.levels().values(),
+  });
+  const metrics = (): { type: string; text: string } => options.metrics(counters());
+  const { keys } = options.accountTokens;
+  const discovery = { ...options, keys, catalog, metrics };
+  const tokens = createTokenReview(options);
+  const reviewing = { authorization, reviewToken: tokens };
+
+  const { audit: desk } = options;
+  const audit = desk === undefined ? createAuditLog(options.clock, options.log) : undefined;
+  const account = createRequestAccount(catalog);
+  /** Called once for each request, when its answer begins. */
+  const tell = (entry: AuditEntry, code: number, beganMs: number): void => {
+    audit?.record(entry, code, beganMs);
+    const seconds = (options.clock.monotonicMs() - beganMs) / 1_000;
+    options.onAnswered({ ...account(entry.asked), code, seconds });
+  };
+  const publication = createPublication({
+    catalog: own,
+    offers,
+    version: options.version,
+    clock: options.clock,
+  });
+
+  const admit = async (
+    request: ApiRequest,
+    entry: AuditEntry,
+  ): Promise<{ readonly user: User; readonly route: Route; readonly asked: Attributes }> => {
+    const route = parseRoute(request.method, request.path, request.query);
+    const isPassedOn = route.type === 'resource' && route.proxyPath !== undefined;
+    if (!isPassedOn) checkTimeout(request.query);
+    const asked = attributesOf(route, request.method, request.query);
+    entry.asked = asked;
+    refuseForeignSite(request);
+    const proven = await authenticate(request, tokens, options.hasEnded);
+    entry.user = proven;
+    entry.authenticated?.();
+    const user = impersonated(request, proven, authorization.authorize);
+    if (user !== proven) Object.assign(entry, { user, impersonator: proven });
+    const decision = authorization.authorize(user, asked);
+    const { allowed, reason } = decision;
+    entry.decision = decision;
+    if (!allowed && isAnonymous(proven)) {
+      throw unauthorized(whyAnonymous(request));
+    }
+    if (!allowed) throw mayNot(user, asked, reason);
+    return { user, route, asked };
+  };
+
+  const exchangeOf = async (
+    request: ApiRequest,
+    route: ResourceRoute,
+    user: User,
+    { entry, leaveSeat, pause }: Turn,
+  ): Promise<Exchange> => {
+    const definition = await kindAt(route);
+    if (definition.id === 'Secret' && options.canOpenSecrets?.() === false) throw closed();
+    const way = { gateway: options, request, route, definition, user, authorization };
+    const { id, deprecation } = definition;
+    const told = deprecation === undefined ? [] : [deprecation];
+    const warnings = isCustom(id) ? told : [...deprecationOf(id)];
+    const annotations = new Map<string, string>();
+    entry.annotations = annotations;
+    const admittedAt = admissionRevision(options.store.view);
+    return { ...way, admittedAt, takeTurns, keptItems, warnings, annotations, leaveSeat, pause };
+  };
+
+  /** Watches and logs use a seat only until they have started. */
+  const answer = async (request: ApiRequest, entry: AuditEntry): Promise<ApiResponse> => {
+    const { user, route, asked } = await admit(request, entry);
+    const place = order.placeOf(user, asked, request.query.get('limit') ?? '');
+    entry.headers = place.headers;
+    if (place.width === 0) return answerAdmitted(request, user, route, standing(entry));
+    const leaveSeat = await flow.enter(place);
+    return answerAdmitted(request, user, route, { entry, leaveSeat }).finally(leaveSeat);
+  };
+
+  const answerAdmitted = async (
+    arrived: ApiRequest,
+    user: User,
+    route: Route,
+    turn: Turn,
+  ): Promise<ApiResponse> => {
+    if (route.type === 'resource' && route.proxyPath !== undefined) {
+      // The body is streamed on to the target.
+      return answerProxy(await exchangeOf(arrived, route, user, turn));
+    }
+    const server = servers.at(route);
+    if (server !== undefined) {
+      const target = targetOf(options, server, arrived, user);
+      return { type: 'proxy', status: 200, headers: {}, target };
+    }
+    if (arrived.guest !== undefined) checkGuest(options, route, arrived.guest);
+    const { readBody } = arrived;
+    // A watch would hold its body for as long as it lasts.
+    const hasBody = readBody !== undefined && arrived.method !== 'GET';
+    const request = hasBody ? { ...arrived, body: await readBody() } : arrived;
+    if (route.type === 'path') {
+      if (isPrometheusPath(route.path)) {
+        // Most peers are never asked, and do without the language.
+        const { answerPrometheus } = await import('./prometheus/prometheus-api.ts');
+        return answerPrometheus(options, request, route.path, user);
+      }
+      return /^\/openapi(\/|$)/.test(route.path)
+        ? publication.answer(request, route.path)
+        : answerPath(discovery, request, route.path);
+    }
+    if (request.method === 'GET') return answerResource(request, route, user, turn);
+    const entering = enterLarge(tenantOf(user.name), heapOfWrite(options, request, route));
+    if (entering === undefined) return answerResource(request, route, user, turn);
+    const { pause, leave } = await entering;
+    await pause();
+    return answerResource(request, route, user, { ...turn, pause }).finally(leave);
+  };
+
+  const answerResource = async (
+    request: ApiRequest,
+    route: ResourceRoute,
+    user: User,
+    turn: Turn,
+  ): Promise<ApiResponse> => {
+    if (isExtraRoute(options.extras, route)) return answerExtra(options, request, route, user);
+    const review = reviewOf(route);
+    if (review !== undefined) return answerReview(reviewing, review, request, route, user);
+    return answerObjects(request, route, user, turn);
+  };
+
+  const answerHere = (exchange: Exchange): Promise<ApiResponse> =>
+    exchange.definition.id === 'APIService'
+      ? answerApiServices(exchange, own, (of) => answerKind(of, count))
+      : answerKind(exchange, count);
+
+  const answerObjects = async (
+    request: ApiRequest,
+    route: ResourceRoute,
+    user: User,
+    turn: Turn,
+    triesLeft = ATTEMPTS_LIMIT,
+  ): Promise<ApiResponse> => {
+    const exchange = await exchangeOf(request, route, user, turn);
+    const home = homeOfWrite(exchange);
+    const answered =
+      home === undefined ? answerHere(exchange) : writeAtHome(exchange, options.ties!, home);
+    return answered.catch((error: unknown) => {
+      if (error instanceof DefinitionChanged) {
+        if (triesLeft > 0) return answerObjects(request, route, user, turn, triesLeft - 1);
+        // Nothing was written, and clients repeat the request by themselves.
+        return refusal(tooManyRequests(`${error.message} too often meanwhile`).status);
+      }
+      // On a peer that is cut off, even "not found" may be outdated, so the answer carries the warnings as well.
+      if (error instanceof StatusError) return refusal(error.status, warningHeaders(exchange));
+      throw error;
+    });
+  };
+
+  const upgrade = async (request: ApiRequest, entry: AuditEntry): Promise<UpgradeOutcome> => {
+    const { user, route } = await admit(request, entry);
+    const server = servers.at(route);
+    if (server !== undefined) {
+      return { type: 'proxy', target: targetOf(options, server, request, user) };
+    }
+    if (route.type !== 'resource' || isExtraRoute(options.extras, route)) throw noSuchPath();
+    const exchange = await exchangeOf(request, route, user, standing(entry));
+    if (route.subresource === 'log' || route.verb === 'watch') {
+      const protocol = toldProtocol(request.headers);
+      const response = await answerKind(exchange, count);
+      return response.type === 'stream' || response.type === 'watch'
+        ? { type: 'told', told: response, protocol }
+        : { type: 'refused', response };
+    }
+    if (!exchange.definition.subresources.some((name) => name === route.subresource)) {
+      throw badRequest(
+        'only a watch, exec, attach, portforward, log and proxy of a pod, and proxy of a service, can be upgraded',
+      );
+    }
+    if (route.proxyPath === undefined) return connectPod(exchange);
+    return { type: 'proxy', target: await proxyTarget(exchange) };
+  };
+
+  return {
+    handle: async (request) => {
+      const entry: AuditEntry = {};
+      const beganMs = options.clock.monotonicMs();
+      const trail = desk && followRequest(desk, options, request, entry);
+      const answered = await answer(trail?.request ?? request, entry).catch((error: unknown) =>
+        refuse(options, request, error),
+      );
+      tell(entry, answered.status, beganMs);
+      const told = { ...answered.headers, ...entry.headers };
+      const headed = { ...answered, headers: told } as ApiResponse;
+      const response = inAskedForm(request.headers['accept'], trail?.answered(headed) ?? headed);
+      const { query, headers } = request;
+      const isJson = response.type === 'json' || response.type === 'list';
+      return isJson && isPretty(query, headers['user-agent'])
+        ? { ...response, pretty: true }
+        : response;
+    },
+    upgrade: async (request) => {
+      const entry: AuditEntry = {};
+      const beganMs = options.clock.monotonicMs();
+      const trail = desk && followRequest(desk, options, request, entry);
+      const outcome = await upgrade(request, entry).catch((error: unknown) => ({
+        type: 'refused' as const,
+        response: refuse(options, request, error),
+      }));
+      tell(entry, outcome.type === 'refused' ? outcome.response.status : 101, beganMs);
+      if (trail === undefined) return outcome;
+      return outcome.type === 'refused'
+        ? { ...outcome, response: trail.answered(outcome.response) }
+        : { ...outcome, ended: trail.upgraded() };
+    },
+    counters,
+  };
+}

@@ -1,0 +1,230 @@
+// Passes a write on to the home of its namespace, and answers once this zone has what came of it.
+//
+//   request --> home --refused, or a dry run--> its answer
+//                    --done--> the copy here shows it --> the copy
+//                                    '--not in time--> its answer, with a warning
+
+import { prefixEnd } from '../../../consensus/index.ts';
+import type { Ties } from '../../../mesh/index.ts';
+import { askZone } from '../../../mesh/index.ts';
+import type { KubernetesObject } from '../../kinds/kinds.ts';
+import { storeKey } from '../../objects/store/object-keys.ts';
+import { ownZone, sharingOf } from '../../objects/federation/charter.ts';
+import { coveredPrefix } from '../../objects/federation/home-zone.ts';
+import { originsPrefix, readOrigin } from '../../objects/federation/mirror-origins.ts';
+import type { Exchange } from '../exchange.ts';
+import { answer, answerObject } from '../exchange.ts';
+import { warningHeader } from '../reads/revisions.ts';
+import { lookUp } from '../reads/get.ts';
+import type { ApiResponse } from '../request/api-request.ts';
+import { json, refusal } from '../request/api-request.ts';
+import { isObject } from '../request/body.ts';
+import type { JsonObject } from '../request/json-object.ts';
+import { StatusError, unavailable } from '../status.ts';
+import type { Status } from '../status.ts';
+import { parseDeleteOptions } from '../writes/delete-options.ts';
+import { dryRunOf } from '../writes/change.ts';
+import { scaleOf } from '../writes/scale.ts';
+import { withOwnFields } from './remote-identifiers.ts';
+import { guestUser } from './remote-user.ts';
+import { answeredWrite } from './write-protocol.ts';
+import type { AnsweredWrite, AskedWrite } from './write-protocol.ts';
+
+/** A home has 7 s for a write: that much its own clients wait at most. */
+const HOME_MS = 10_000;
+/** How long the answer waits for the copy. */
+const BACK_MS = 2_000;
+/** The headers on which the answer depends; the user agent names the manager of the fields. */
+const HEADERS = ['content-type', 'user-agent'];
+
+/** Throws 503 when the home is silent, and then nothing was written. */
+export async function writeAtHome(
+  exchange: Exchange,
+  ties: Pick<Ties, 'zones' | 'open'>,
+  home: string,
+): Promise<ApiResponse> {
+  const { gateway, route } = exchange;
+  const namespace = route.namespace === '' ? route.name : route.namespace;
+  checkHeard(exchange, ties, home, namespace);
+  let wasSent = false;
+  const open: Ties['open'] = async (...to) => {
+    const opened = await ties.open(...to);
+    wasSent = opened.ok;
+    return opened;
+  };
+  const answered = await askZone({ open }, gateway.clock, {
+    zone: home,
+    service: 'write',
+    ask: {},
+    message: askedOf(exchange, home),
+    answer: answeredWrite,
+    withinMs: HOME_MS,
+  });
+  if (!answered.ok) {
+    const { message } = answered.error;
+    const words = `namespace ${namespace} is written in zone ${home}, which broke off: ${message}`;
+    if (!wasSent) throw unavailable(`${words}. Nothing was changed: try again`);
+    throw new StatusError(504, 'Timeout', `${words}. The write may or may not be done`, {});
+  }
+  return answerWith(exchange, home, answered.value);
+}
+
+function checkHeard(
+  { gateway: { clock } }: Exchange,
+  ties: Pick<Ties, 'zones'>,
+  home: string,
+  namespace: string,
+): void {
+  const sight = ties.zones().find(({ name }) => name === home);
+  if (sight?.isHeard === true) return;
+  const silentMs = clock.monotonicMs() - (sight?.sinceMs ?? clock.monotonicMs());
+  const since = new Date(clock.wallMs() - silentMs).toISOString().replace(/\.\d+/, '');
+  throw unavailable(
+    `namespace ${namespace} is written in zone ${home}, which is silent since ${since}: ` +
+      'nothing was changed. What runs goes on. Try again when `skein zones` shows that zone again',
+  );
+}
+
+/** The request, with the home's names for what the client has seen here. */
+function askedOf(
+  { gateway, request, route, definition, user }: Exchange,
+  home: string,
+): AskedWrite {
+  const { id: kind } = definition;
+  const { namespace, name } = route;
+  const copy: KubernetesObject | undefined = gateway.objects.view.get(kind, namespace, name);
+  const origin = readOrigin(gateway.store.view, storeKey({ kind, namespace, name }));
+  const { resourceVersion = '', uid = '' } = copy?.metadata ?? {};
+  const headers = HEADERS.flatMap((header) => {
+    const value = request.headers[header];
+    return value === undefined ? [] : [[header, value] as const];
+  });
+  return {
+    method: request.method,
+    path: request.path,
+    query: request.query.toString(),
+    headers: Object.fromEntries(headers),
+    body: request.body,
+    user: { name: user.name, groups: [...user.groups] },
+    ...(origin !== undefined &&
+      isOfHome(gateway, home, namespace === '' ? name : namespace) && {
+        version: { here: resourceVersion, there: String(origin.revision) },
+      }),
+    ...(origin?.uid !== undefined && { uid: { here: uid, there: origin.uid } }),
+  };
+}
+
+/** After a home has moved, copies still name versions of the old one, until the new one has told them all. */
+function isOfHome({ store }: Exchange['gateway'], home: string, namespace: string): boolean {
+  const covered = store.view.get(coveredPrefix + home)?.value ?? '{}';
+  const [term] = (JSON.parse(covered) as Record<string, readonly number[]>)[namespace] ?? [];
+  return term !== undefined && term === sharingOf(store.view, namespace)?.term;
+}
+
+const isDryRun = (exchange: Exchange): boolean =>
+  exchange.route.verb.startsWith('delete')
+    ? parseDeleteOptions(exchange.request).dryRun
+    : dryRunOf(exchange);
+
+async function answerWith(
+  exchange: Exchange,
+  home: string,
+  { status, body, warnings }: AnsweredWrite,
+): Promise<ApiResponse> {
+  const said = JSON.parse(body) as JsonObject;
+  const told = (response: ApiResponse, ...more: readonly string[]): ApiResponse => {
+    const warning = [...warnings, ...more.map(warningHeader)];
+    return warning.length === 0
+      ? response
+      : { ...response, headers: { ...response.headers, warning } };
+  };
+  if (status >= 300) {
+    const refused = refusal(said as unknown as Status);
+    return status === 403 ? told(refused, whoDecides(exchange, home)) : told(refused);
+  }
+  if (isDryRun(exchange)) return told(json(inTermsOfCopy(exchange, said), status));
+  const written = writtenKeys(exchange, said);
+  const isGone = exchange.route.verb.startsWith('delete');
+  const isBack = (): boolean =>
+    written.every(({ key, revision }) => {
+      const origin = readOrigin(exchange.gateway.store.view, key);
+      return isGone ? origin === undefined : origin !== undefined && origin.revision >= revision;
+    });
+  if (!(await soon(exchange.gateway, isBack))) {
+    const late = `zone ${home} has done it, and this zone does not show it yet`;
+    return told(json(inTermsOfCopy(exchange, said), status), late);
+  }
+  if (isGone) return told(json(inTermsOfCopy(exchange, said), status));
+  return told(presentCopy(exchange, said, status));
+}
+
+const whoDecides = ({ gateway, user }: Exchange, home: string): string =>
+  `zone ${home} decides who may write here, and knows you as ` +
+  `${guestUser(ownZone(gateway.store.view) ?? '', user).name}: bind a role to that name there`;
+
+interface WrittenKey {
+  readonly key: string;
+  /** The home's. */
+  readonly revision: number;
+}
+
+/** What the home has written or deleted. A deletion is answered with a Status, an object or a list. */
+function writtenKeys({ route, definition }: Exchange, said: JsonObject): readonly WrittenKey[] {
+  const { id: kind } = definition;
+  const objects = (Array.isArray(said['items']) ? said['items'] : [said]) as KubernetesObject[];
+  return objects.map(({ metadata }) => {
+    const name = route.name === '' ? (metadata?.name ?? '') : route.name;
+    const key = storeKey({ kind, namespace: route.namespace, name });
+    return { key, revision: Number(metadata?.resourceVersion ?? 0) };
+  });
+}
+
+/** Whether it holds within `BACK_MS`, looking at each change of the copies. */
+function soon({ store, clock }: Exchange['gateway'], holds: () => boolean): Promise<boolean> {
+  if (holds()) return Promise.resolve(true);
+  return new Promise((resolve) => {
+    let stop = (): void => undefined;
+    const settle = (): void => {
+      timer.cancel();
+      stop();
+      resolve(holds());
+    };
+    const timer = clock.setTimer(BACK_MS, settle);
+    stop = store.watch(originsPrefix, prefixEnd(originsPrefix), store.view.revision(), {
+      events: () => {
+        if (holds()) settle();
+      },
+      ended: settle,
+    });
+  });
+}
+
+function presentCopy(exchange: Exchange, said: JsonObject, status: number): ApiResponse {
+  const { gateway, route, definition } = exchange;
+  const { metadata } = said as KubernetesObject;
+  const name = route.name === '' ? (metadata?.name ?? '') : route.name;
+  const newest = gateway.store.view.revision();
+  const copy = lookUp(exchange, definition.id, route.namespace, name, newest);
+  // Somebody has deleted it since.
+  if (copy === undefined) return json(said, status);
+  const quiet = { ...exchange, warnings: [] };
+  return route.subresource === 'scale'
+    ? answer(quiet, scaleOf(definition, copy), status)
+    : answerObject(quiet, copy, status);
+}
+
+/** The home's answer with the version, the uid and the fields that this zone shows of the object. */
+function inTermsOfCopy(exchange: Exchange, said: JsonObject): JsonObject {
+  const { gateway, route, definition } = exchange;
+  const { id: kind } = definition;
+  const copy: KubernetesObject | undefined = gateway.objects.view.get(
+    kind,
+    route.namespace,
+    route.name,
+  );
+  const metadata = said['metadata'];
+  if (!isObject(metadata) || said['kind'] === 'Status' || copy === undefined) return said;
+  const { resourceVersion = '', uid = '' } = copy.metadata ?? {};
+  const named = { ...said, metadata: { ...metadata, resourceVersion, uid } };
+  return withOwnFields(kind, named, copy);
+}

@@ -1,0 +1,70 @@
+// Waits until another zone has what a person wrote at the home of a shared namespace, so that it survives the home.
+//
+//   written here --another zone is heard--> asked whether it has that --in time--> the answer
+//                '--none is heard, or none has it in time--> the answer, with a warning
+
+import { z } from 'zod';
+import { askZone } from '../../../mesh/index.ts';
+import type { KindId, KubernetesObject } from '../../kinds/kinds.ts';
+import { isAuthored } from '../../objects/federation/mirrored-kinds.ts';
+import { sharingOf } from '../../objects/federation/charter.ts';
+import type { Sharing } from '../../objects/federation/charter.ts';
+import type { Exchange } from '../exchange.ts';
+
+/** So long an answer waits for another zone. */
+const WAIT_MS = 1_000;
+
+const answer = z.object({ has: z.boolean() });
+
+/** Programs of the cluster write again what was lost. */
+const isPerson = ({ user }: Exchange): boolean => !user.name.startsWith('system:');
+
+/** How the written object is shared by this zone; undefined when no other zone follows it. */
+function sharingOfWritten(
+  { gateway, request, route }: Exchange,
+  kind: KindId,
+  { metadata = {} }: KubernetesObject,
+): Sharing | undefined {
+  const { deletionTimestamp: _ending, ...living } = metadata;
+  if (route.subresource === 'status' || request.guest !== undefined) return undefined;
+  if (!isAuthored(kind, { metadata: living })) return undefined;
+  const namespace = kind === 'Namespace' ? metadata.name : metadata.namespace;
+  const sharing = sharingOf(gateway.store.view, namespace ?? '');
+  return sharing?.isHome === true && sharing.among.length > 1 ? sharing : undefined;
+}
+
+/** Adds a warning unless another zone has the write in time. */
+export async function surviveHome(
+  exchange: Exchange,
+  kind: KindId,
+  object: KubernetesObject,
+  revision: number,
+): Promise<void> {
+  const { gateway, warnings } = exchange;
+  const { ties, clock } = gateway;
+  if (ties === undefined || !isPerson(exchange)) return;
+  const sharing = sharingOfWritten(exchange, kind, object);
+  if (sharing === undefined) return;
+  const heard = ties
+    .zones()
+    .filter(({ name, isHeard }) => isHeard && sharing.among.includes(name))
+    .map(({ name }) => name);
+  const asked = heard.map(async (zone) => {
+    const ask = { type: 'have', revision };
+    const said = await askZone(ties, clock, {
+      zone,
+      service: 'follow',
+      ask,
+      answer,
+      withinMs: WAIT_MS,
+    });
+    if (!said.ok || !said.value.has) throw new Error(`${zone} does not have it`);
+  });
+  const isKept = await Promise.any(asked).then(
+    () => true,
+    () => false,
+  );
+  if (isKept) return;
+  const why = heard.length === 0 ? 'no other zone is heard' : 'no other zone has it yet';
+  warnings.push(`only zone ${sharing.self} has this write, for ${why}: it is lost if that zone is`);
+}

@@ -1,0 +1,89 @@
+// Which writes belong to another zone: those of objects in a shared namespace that is written at its home.
+
+import type { Compare } from '../../../consensus/index.ts';
+import { controllerOf } from '../../kinds/meta/meta.ts';
+import { storeKey } from '../../objects/store/object-keys.ts';
+import { partOf } from '../../objects/federation/mirrored-kinds.ts';
+import { charterKey, sharingOf } from '../../objects/federation/charter.ts';
+import type { Sharing } from '../../objects/federation/charter.ts';
+import { givenKey, holdsHome } from '../../objects/federation/home-zone.ts';
+import { originOf } from '../../objects/federation/mirror-origins.ts';
+import type { Exchange } from '../exchange.ts';
+import type { GatewayOptions } from '../options.ts';
+import { decodeObject, isObject } from '../request/body.ts';
+import type { ResourceRoute, Route, Verb } from '../request/route.ts';
+import { StatusError, unavailable } from '../status.ts';
+import type { Guest } from './remote-identifiers.ts';
+
+const READS: ReadonlySet<Verb> = new Set<Verb>(['get', 'list', 'watch']);
+
+/**
+ * How this zone shares what the request writes; undefined for reads, and for what is each zone's own. Throws 503 while
+ * the namespace is given to another zone.
+ */
+function sharingOfWrite(
+  { store, objects }: Pick<GatewayOptions, 'objects' | 'store'>,
+  { verb, group, version, plural, namespace, name, subresource }: ResourceRoute,
+): Sharing | undefined {
+  if (READS.has(verb)) return undefined;
+  const kind = objects.view.kinds().at(group, version, plural)?.id;
+  if (kind === undefined || partOf(kind) === 'own') return undefined;
+  // Each zone has a status of its own, and signs its own tokens.
+  if (subresource !== '' && subresource !== 'scale') return undefined;
+  const shared = kind === 'Namespace' ? name : namespace;
+  const sharing = sharingOf(store.view, shared);
+  if (sharing?.isHome === true && holdsHome(store.view, shared) === 'no') {
+    throw unavailable(
+      `namespace ${shared} is moving to another zone: nothing was changed, try again`,
+    );
+  }
+  return sharing;
+}
+
+/** The zone that has to do this write; undefined when it is this one. */
+export function homeOfWrite(exchange: Exchange): string | undefined {
+  const { gateway, route, request } = exchange;
+  if (gateway.ties === undefined || request.guest !== undefined) return undefined;
+  const sharing = sharingOfWrite(gateway, route);
+  if (sharing === undefined || sharing.isHome) return undefined;
+  return isOwn(exchange) ? undefined : sharing.home;
+}
+
+/** Refuses what another zone may not have written here: all but objects that this zone writes for both. Throws 403. */
+export function checkGuest(gateway: GatewayOptions, route: Route, { zone }: Guest): void {
+  const sharing = route.type === 'resource' ? sharingOfWrite(gateway, route) : undefined;
+  if (sharing?.isHome === true && sharing.among.includes(zone)) return;
+  const why = `this zone does not write that for zone ${zone}: the namespace has another home now, or is not shared`;
+  throw new StatusError(403, 'Forbidden', why, {});
+}
+
+/**
+ * What has to be so when a write enters the log: this zone still writes its namespace. What it wrote after it had given
+ * that away would be lost. Throws 503.
+ */
+export function heldHome(exchange: Exchange): readonly Compare[] {
+  const { view } = exchange.gateway.store;
+  const sharing = sharingOfWrite(exchange.gateway, exchange.route);
+  if (sharing === undefined) return [];
+  if (!sharing.isHome) {
+    if (isOwn(exchange)) return [];
+    throw unavailable(`zone ${sharing.home} writes that now: nothing was changed, try again`);
+  }
+  return [charterKey, givenKey].map((key) => {
+    const to = view.get(key)?.modRevision ?? 0;
+    return { target: 'mod', key, is: '=', to };
+  });
+}
+
+/** Whether the object is this zone's own although others of its kind are not: a controller here made it. */
+function isOwn({ gateway, definition, route, request }: Exchange): boolean {
+  const { id: kind } = definition;
+  const { namespace, name, verb } = route;
+  if (verb === 'create') {
+    const { metadata } = decodeObject(request.body, request.headers['content-type']);
+    return isObject(metadata) && controllerOf({ metadata }) !== undefined;
+  }
+  if (name === '') return false;
+  const isHere = gateway.objects.view.get(kind, namespace, name) !== undefined;
+  return isHere && originOf(gateway.store.view, storeKey({ kind, namespace, name })) === undefined;
+}

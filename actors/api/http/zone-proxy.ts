@@ -1,0 +1,84 @@
+// Leads TLS connections for another zone's API there, unopened. All others go to this peer's own TLS server.
+//
+//   connection --no other zones--> TLS server
+//              --hello names this zone, a host, or nothing--> the same, with the bytes that were looked at
+//              --hello names another zone--> that zone, end to end
+
+import type { Server, Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
+import { joinStreams } from '../../../mesh/index.ts';
+import type { Clock, Logger, Result } from '../../../runtime/index.ts';
+import { zoneNamed } from '../../objects/federation/server-names.ts';
+import { readHello } from './client-hello.ts';
+
+export interface OtherZones {
+  /** While there are none, connections are not looked at. */
+  readonly names: () => readonly string[];
+  /** Connects to the API of that zone. */
+  readonly open: (zone: string) => Promise<Result<Duplex>>;
+}
+
+export interface LeadingOptions {
+  readonly zones: OtherZones;
+  readonly clock: Clock;
+  readonly log: Logger;
+  /** How long a client has for its hello. */
+  readonly helloMs: number;
+}
+
+/** The fatal alert `internal_error` (RFC 8446 section 6.2), for a client whose zone cannot be reached. */
+const ALERT = Buffer.from([21, 3, 3, 0, 2, 2, 80]);
+
+/** Returns a function that closes the connections that were led on. */
+export function leadToZones(server: Server, options: LeadingOptions): () => void {
+  const { zones, clock, log, helloMs } = options;
+  const ledOn = new Set<Socket>();
+  const secure = server.listeners('connection') as ((socket: Socket) => void)[];
+  const serve = (socket: Socket): void => secure.forEach((listen) => listen.call(server, socket));
+
+  const leadOn = async (socket: Socket, zone: string): Promise<void> => {
+    ledOn.add(socket.once('close', () => ledOn.delete(socket)));
+    const opened = await zones.open(zone);
+    if (!opened.ok) {
+      log.info('nobody was led to another zone', { zone, why: opened.error.message });
+      socket.end(ALERT);
+    } else if (socket.destroyed) opened.value.destroy();
+    else joinStreams(socket, opened.value);
+  };
+
+  server.removeAllListeners('connection');
+  server.on('connection', (socket) => {
+    if (zones.names().length === 0) return serve(socket);
+    lookAt(socket, clock, helloMs, (serverName = '') => {
+      const zone = zoneNamed(serverName);
+      if (zone === undefined || !zones.names().includes(zone)) serve(socket);
+      else void leadOn(socket, zone);
+    });
+  });
+  return () => ledOn.forEach((socket) => socket.destroy());
+}
+
+/** Reads the name in the hello, and puts back what it has read. Closes connections that end before, or take too long. */
+function lookAt(
+  socket: Socket,
+  clock: Clock,
+  withinMs: number,
+  seen: (serverName: string | undefined) => void,
+): void {
+  let bytes: Buffer = Buffer.alloc(0);
+  const give = (): void => void socket.destroy();
+  const look = (): void => {
+    const chunk = socket.read() as Buffer | null;
+    if (chunk === null) return;
+    bytes = Buffer.concat([bytes, chunk]);
+    const hello = readHello(bytes);
+    if (hello.type === 'incomplete') return;
+    timer.cancel();
+    socket.off('readable', look).off('end', give).off('error', give);
+    socket.unshift(bytes);
+    seen(hello.serverName);
+  };
+  const timer = clock.setTimer(withinMs, give);
+  socket.on('readable', look).on('end', give).on('error', give);
+  socket.once('close', timer.cancel);
+}

@@ -1,0 +1,35 @@
+// A result on its way to the client. Its memory counts until it is sent, and is dropped if the budget is closed earlier.
+
+import type { Clock } from '../../../runtime/index.ts';
+import type { QueryBudget } from '../../promql/query-budget.ts';
+
+/** Also ends the budget of a response that is never read. */
+const SEND_TIMEOUT_MS = 300_000;
+
+export function budgetedPieces(
+  pieces: Iterator<Uint8Array>,
+  budget: QueryBudget,
+  clock: Clock,
+): Iterable<Uint8Array> {
+  budget.charge(0);
+  let unsent: Iterator<Uint8Array> | undefined = pieces;
+  const timer = clock.setTimer(SEND_TIMEOUT_MS, () => budget.close());
+  budget.onClose(() => {
+    unsent = undefined;
+    timer.cancel();
+  });
+  function* send(): Generator<Uint8Array> {
+    try {
+      for (;;) {
+        // Throws once the budget is closed, which aborts the response.
+        budget.charge(0);
+        const next = unsent!.next();
+        if (next.done === true) return;
+        yield next.value;
+      }
+    } finally {
+      budget.close();
+    }
+  }
+  return send();
+}

@@ -1,0 +1,58 @@
+// The parameters of Prometheus' API: in the query, or in a form that is posted.
+
+import { numberOf } from '../../promql/numbers.ts';
+import { QuestionError } from '../../promql/query-error.ts';
+import { durationMs } from '../../promql/syntax/durations.ts';
+import type { Steps } from '../../promql/leaf.ts';
+import type { ApiRequest } from '../request/api-request.ts';
+
+/** Enough for the longest query, percent-encoded. */
+export const FORM_LIMIT_BYTES = 256 * 1024;
+
+/** Those of a posted form come first. */
+export function formOfQuestion({ method, query, body }: ApiRequest): URLSearchParams {
+  if (method !== 'POST') return query;
+  return new URLSearchParams([...new URLSearchParams(Buffer.from(body).toString()), ...query]);
+}
+
+/** As in `2026-12-21T10:00:00Z`, with a fraction and another zone if need be. */
+const DATE = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/i;
+
+/** In milliseconds since 1970. */
+export function timeIn(form: URLSearchParams, name: string, otherwise: number): number {
+  const given = form.get(name) ?? '';
+  if (given === '') return otherwise;
+  const ms = DATE.test(given) ? Date.parse(given) : Math.round(numberOf(given) * 1000);
+  if (Number.isSafeInteger(ms)) return ms;
+  throw new QuestionError(
+    `${name} is ${JSON.stringify(given)}: give seconds since 1970, or a time such as 2026-12-21T10:00:00Z`,
+  );
+}
+
+/** Undefined if it is not given. */
+export function durationIn(form: URLSearchParams, name: string): number | undefined {
+  const given = form.get(name) ?? '';
+  if (given === '') return undefined;
+  const ms = durationMs(given) ?? Math.round(numberOf(given) * 1000);
+  if (ms > 0 && Number.isSafeInteger(ms)) return ms;
+  throw new QuestionError(
+    `${name} is ${JSON.stringify(given)}: give seconds or a duration such as 30s, more than 0`,
+  );
+}
+
+/** How many results are wanted at most. */
+export function limitIn(form: URLSearchParams): number {
+  const given = form.get('limit') ?? '';
+  if (!/^\d*$/.test(given)) {
+    throw new QuestionError(`limit is ${JSON.stringify(given)}: give a whole number`);
+  }
+  return Number(given) || Infinity;
+}
+
+export function stepsIn(form: URLSearchParams): Steps {
+  const missing = ['start', 'end', 'step'].find((name) => (form.get(name) ?? '') === '');
+  if (missing !== undefined) throw new QuestionError(`${missing} is missing`);
+  const [startMs, endMs] = [timeIn(form, 'start', 0), timeIn(form, 'end', 0)];
+  if (endMs < startMs) throw new QuestionError('the end is before the start');
+  return { startMs, endMs, stepMs: durationIn(form, 'step')! };
+}

@@ -1,0 +1,32 @@
+// Gives back the room of pods that were deleted without their node, once nothing of them runs here.
+//
+// Controllers delete a pod at once if it gets no time to end, and leave its node's record as it is.
+
+import type { Result } from '../../../runtime/index.ts';
+import { allocationKey, readAllocation } from '../../objects/scheduling/allocation.ts';
+import { releasePods } from '../../objects/containers/pod-release.ts';
+import { retryMs } from './containers-state.ts';
+import type { ContainersState, Doing } from './containers-state.ts';
+
+/** One write at a time, for all such pods. It goes by the record, so it also finds what earlier runs have left there. */
+export function freeRoom(state: ContainersState, ctx: Doing): void {
+  const { store, objects, nodeName, pods, found } = state;
+  if (state.isFreeing) return;
+  const gone = Object.keys(readAllocation(store.view.get(allocationKey(nodeName)))).filter(
+    (uid) => !pods.has(uid) && !found.has(uid) && objects.view.getByUid('Pod', uid) === undefined,
+  );
+  if (gone.length === 0) return;
+  state.isFreeing = true;
+  const release = releasePods(store.view, nodeName, gone);
+  ctx.run(
+    () => objects.write([], release),
+    (outcome) => ({ type: 'room-freed', outcome }),
+  );
+}
+
+export function roomFreed(state: ContainersState, outcome: Result<unknown>, ctx: Doing): void {
+  state.isFreeing = false;
+  if (outcome.ok) return freeRoom(state, ctx);
+  ctx.log.debug('the room of deleted pods stays taken for now', { why: outcome.error.message });
+  ctx.after('free-room', retryMs(state), { type: 'free-room' });
+}

@@ -1,0 +1,174 @@
+// The Events that a pod's life produces, with Kubernetes' reasons and in its words. Pure.
+
+import type { Stored } from '../../../kinds/kinds.ts';
+import type { WantedImage } from '../manifest/container-images.ts';
+import type { ContainerAction } from './container-steps.ts';
+import { pullProblem } from './image-policy.ts';
+import { awaitedImage } from './pod-state.ts';
+import type { ContainerLife, PodLife } from './pod-state.ts';
+import type { PodEvent } from './pod-events.ts';
+import { isRestarted } from './restart-rules.ts';
+
+export interface PodNews {
+  readonly type: 'Normal' | 'Warning';
+  readonly reason: string;
+  readonly message: string;
+  /** Empty for the pod as a whole. */
+  readonly container: string;
+}
+
+const normal = (reason: string, message: string, container: string): PodNews => ({
+  type: 'Normal',
+  reason,
+  message,
+  container,
+});
+
+const warning = (reason: string, message: string, container: string): PodNews => ({
+  type: 'Warning',
+  reason,
+  message,
+  container,
+});
+
+/** The Events for a pod's event; `life` is the state before it. */
+export function newsOfEvent(
+  pod: Stored<'Pod'>,
+  life: PodLife,
+  event: PodEvent,
+): readonly PodNews[] {
+  switch (event.type) {
+    case 'container-changed':
+      return newsOfStatus(pod, life, event);
+    case 'image-found':
+      return newsOfImage(wantedBy(pod, life, event.name), event);
+    case 'image-pulled': {
+      const { name, image, tookMs } = event;
+      const took = `in ${(tookMs / 1_000).toFixed(3)}s`;
+      const message = `Successfully pulled image "${wantedBy(pod, life, name).image}" ${took}. Image size: ${image.sizeBytes} bytes.`;
+      const { warning: doubt } = image;
+      return [
+        ...(doubt === undefined ? [] : [warning('ImageMayBeOld', doubt, name)]),
+        normal('Pulled', message, name),
+      ];
+    }
+    case 'container-refused':
+      return newsOfRefusal(wantedBy(pod, life, event.name), event);
+    case 'sandbox-failed':
+      // Nobody misses the sandbox of a pod that was deleted meanwhile.
+      return life.ending === undefined ? [warning(event.reason, event.message, '')] : [];
+    case 'hook-ended': {
+      const { kind, problem, name } = event;
+      if (problem === undefined) {
+        return event.warning === undefined
+          ? []
+          : [warning('LifecycleHTTPFallback', event.warning, name)];
+      }
+      return kind === 'postStart'
+        ? [
+            warning('FailedPostStartHook', `PostStartHook failed: ${problem}`, name),
+            normal('Killing', 'FailedPostStartHook', name),
+          ]
+        : [warning('FailedPreStopHook', `PreStopHook failed: ${problem}`, name)];
+    }
+    case 'looked':
+      return newsOfLook(event);
+    default:
+      return [];
+  }
+}
+
+function newsOfLook({
+  kind,
+  name,
+  outcome,
+}: Extract<PodEvent, { type: 'looked' }>): readonly PodNews[] {
+  if (outcome === undefined) return [];
+  const probe = `${kind[0]!.toUpperCase()}${kind.slice(1)} probe`;
+  if (typeof outcome === 'string')
+    return [warning('Unhealthy', `${probe} failed: ${outcome}`, name)];
+  return 'unknown' in outcome
+    ? [warning('Unhealthy', `${probe} errored: ${outcome.unknown}`, name)]
+    : [warning('ProbeWarning', `${probe} warning: ${outcome.warning}`, name)];
+}
+
+/** The Events for an action. */
+export function newsOfAction(action: ContainerAction): readonly PodNews[] {
+  if (action.type === 'tell') {
+    const { reason, why, name } = action;
+    return [reason === 'BackOff' ? warning(reason, why, name) : normal(reason, why, name)];
+  }
+  if (action.type !== 'pull-image') return [];
+  return [normal('Pulling', `Pulling image "${action.wanted.image}"`, action.name)];
+}
+
+/** Reports missing pull secrets, although the registry may not need them. */
+export function newsOfSecrets(missing: readonly string[]): readonly PodNews[] {
+  if (missing.length === 0) return [];
+  const message = `Unable to retrieve some image pull secrets (${missing.join(', ')}); attempting to pull the image may not succeed.`;
+  return [warning('FailedToRetrieveImagePullSecret', message, '')];
+}
+
+const wantedBy = (pod: Stored<'Pod'>, { containers }: PodLife, name: string): WantedImage =>
+  awaitedImage(pod, containers.find((container) => container.name === name) ?? { name });
+
+function newsOfImage(
+  wanted: WantedImage,
+  { name, image }: Extract<PodEvent, { type: 'image-found' }>,
+): readonly PodNews[] {
+  const problem = pullProblem(wanted, image !== undefined);
+  if (problem === 'pull') return [];
+  if (problem === undefined) {
+    const message = `Container image "${wanted.image}" already present on machine`;
+    return [normal('Pulled', message, name)];
+  }
+  const { reason, message } = problem;
+  const first = reason === 'InvalidImageName' ? 'InspectFailed' : reason;
+  return [warning(first, message, name), warning('Failed', `Error: ${reason}`, name)];
+}
+
+function newsOfRefusal(
+  wanted: WantedImage,
+  { name, reason, message }: Extract<PodEvent, { type: 'container-refused' }>,
+): readonly PodNews[] {
+  if (reason !== 'ErrImagePull') return [warning('Failed', `Error: ${message}`, name)];
+  const failed = `Failed to pull image "${wanted.image}": ${message}`;
+  return [warning('Failed', failed, name), warning('Failed', `Error: ${reason}`, name)];
+}
+
+function newsOfStatus(
+  pod: Stored<'Pod'>,
+  life: PodLife,
+  { status }: Extract<PodEvent, { type: 'container-changed' }>,
+): readonly PodNews[] {
+  const { name, attempt, exit } = status;
+  const known = life.containers.find((container) => container.name === name);
+  if (known === undefined || known.attempt !== attempt || known.run.type === 'exited') return [];
+  const started =
+    known.run.type === 'starting' && exit?.reason !== 'StartError'
+      ? [
+          normal('Created', `Created container: ${name}`, name),
+          normal('Started', `Started container ${name}`, name),
+        ]
+      : [];
+  if (status.state === 'running') return started;
+  if (exit?.reason === 'StartError') return [warning('Failed', `Error: ${exit.message}`, name)];
+  return exit === undefined ? [] : [...started, ...newsOfExit(pod, life, known, exit.exitCode)];
+}
+
+/** An exit is reported only when a back-off follows; the first restart happens at once. */
+function newsOfExit(
+  pod: Stored<'Pod'>,
+  life: PodLife,
+  container: ContainerLife,
+  exitCode: number,
+): readonly PodNews[] {
+  const { name, backoffMs, run } = container;
+  const isReplaced = run.type === 'running' && run.stop?.isReplaced === true;
+  if (life.ending !== undefined || backoffMs === 0 || isReplaced) return [];
+  if (!isRestarted(pod, container, exitCode)) return [];
+  const { name: podName, namespace, uid } = pod.metadata ?? {};
+  const which = `${podName}_${namespace}(${uid})`;
+  const message = `Back-off restarting failed container ${name} in pod ${which}`;
+  return [warning('BackOff', message, name)];
+}

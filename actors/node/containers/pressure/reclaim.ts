@@ -1,0 +1,153 @@
+// Relieves a shortage: removes unused images and dead containers first, then evicts a pod.
+
+import type { ObjectView } from '../../../objects/objects.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
+import { podImages } from '../../../kinds/pod/pod-images.ts';
+import { isPodLive, isPodTerminal } from '../../../kinds/pod/pod-status.ts';
+import type {
+  ContainerDriver,
+  ContainerStatus,
+  ContainerUsage,
+} from '../driver/container-driver.ts';
+import type { HeldImage } from '../../../objects/images/image-store.ts';
+import { graceMsOf } from '../pod/pod-state.ts';
+import { shortageMessage } from './eviction-message.ts';
+import { evictionOrder, resourceOf } from './eviction-order.ts';
+import type { UsingPod } from './eviction-order.ts';
+import { imagesToRemove, recordImages } from './image-collection.ts';
+import type { ImageRecords } from './image-collection.ts';
+import { pressureOf } from './signals.ts';
+import { hasStorageLimits, podDiskBytes, storageExcess } from './storage-limits.ts';
+import type { PodDisk } from './storage-limits.ts';
+import type { Shortage } from './thresholds.ts';
+
+export interface ReliefParts {
+  readonly nodeName: string;
+  readonly view: Pick<ObjectView, 'podsOnNode'>;
+  readonly driver: Pick<
+    ContainerDriver,
+    'containers' | 'images' | 'removeContainer' | 'removePod' | 'usage'
+  >;
+  /** The disk space that is freed with the pod. */
+  readonly readDisk: (pod: Stored<'Pod'>) => Promise<PodDisk>;
+  /** Deletes logs of pods that are gone. Resolves with the bytes; 0 when that would not help. */
+  readonly shrinkLogs?: () => Promise<number>;
+}
+
+/** A pod that must be evicted, and the reason. */
+export interface Victim {
+  readonly uid: string;
+  readonly graceMs: number;
+  readonly message: string;
+}
+
+/** Undefined when the shortage is over, or when no pod may be evicted. */
+export async function chooseVictim(
+  parts: ReliefParts,
+  shortage: Shortage,
+): Promise<Victim | undefined> {
+  const { signal, graceMs } = shortage.threshold;
+  const isDisk = pressureOf(signal) === 'DiskPressure';
+  const usages = await usageByPod(parts);
+  const using: UsingPod[] = [];
+  for (const pod of parts.view.podsOnNode(parts.nodeName).filter(isPodLive)) {
+    const containers = usages.get(uidOf(pod)) ?? [];
+    const sharedBytes = isDisk ? podDiskBytes(await parts.readDisk(pod)) : 0;
+    using.push({ pod, containers, sharedBytes });
+  }
+  const [first] = evictionOrder(using, resourceOf(signal));
+  return (
+    first && {
+      uid: uidOf(first.pod),
+      graceMs: graceMs === 0 ? 0 : graceMsOf(first.pod),
+      message: shortageMessage(shortage, first),
+    }
+  );
+}
+
+/** Pods that have written more than their limits allow. */
+export async function findExcess(parts: ReliefParts): Promise<readonly Victim[]> {
+  const limited = parts.view
+    .podsOnNode(parts.nodeName)
+    .filter((pod) => isPodLive(pod) && hasStorageLimits(pod));
+  if (limited.length === 0) return [];
+  const usages = await usageByPod(parts);
+  const victims: Victim[] = [];
+  for (const pod of limited) {
+    const disk = await parts.readDisk(pod);
+    const message = storageExcess(pod, usages.get(uidOf(pod)) ?? [], disk);
+    if (message !== undefined) victims.push({ uid: uidOf(pod), graceMs: 0, message });
+  }
+  return victims;
+}
+
+const uidOf = ({ metadata }: Stored<'Pod'>): string => metadata?.uid ?? '';
+
+async function usageByPod({
+  driver,
+}: ReliefParts): Promise<ReadonlyMap<string, readonly ContainerUsage[]>> {
+  const found = new Map<string, ContainerUsage[]>();
+  for (const usage of await driver.usage()) {
+    found.set(usage.podUid, [...(found.get(usage.podUid) ?? []), usage]);
+  }
+  return found;
+}
+
+/** Removes the remains of ended pods, and all instances before the newest. Returns how many. */
+export async function removeDead({ nodeName, view, driver }: ReliefParts): Promise<number> {
+  const listed = await driver.containers();
+  if (!listed.ok) return 0;
+  const over = new Set(view.podsOnNode(nodeName).filter(isPodTerminal).map(uidOf));
+  const dead = listed.value.filter(({ state }) => state === 'exited');
+  const overHere = new Set(dead.map(({ podUid }) => podUid).filter((uid) => over.has(uid)));
+  for (const uid of overHere) await driver.removePod(uid);
+  const newest = new Map(listed.value.map((one) => [keyOf(one), one.attempt]));
+  const older = dead.filter(
+    (one) => !over.has(one.podUid) && one.attempt < (newest.get(keyOf(one)) ?? 0),
+  );
+  for (const { id } of older) await driver.removeContainer(id);
+  return overHere.size + older.length;
+}
+
+const keyOf = ({ podUid, name }: ContainerStatus): string => `${podUid}/${name}`;
+
+export interface ImageRound {
+  readonly records: ImageRecords;
+  readonly removed: readonly HeldImage[];
+}
+
+/** Lists all images and removes unused ones until this many bytes are free; Infinity for all. */
+export async function collectImages(
+  parts: ReliefParts,
+  before: ImageRecords,
+  bytes: number,
+  nowMs: number,
+): Promise<ImageRound> {
+  const { images } = parts.driver;
+  const listed = await images?.list();
+  if (images === undefined || listed?.ok !== true) return { records: before, removed: [] };
+  const needed = await neededImages(parts);
+  // If the engine does not answer, a needed image must not count as unused.
+  if (needed === undefined) return { records: before, removed: [] };
+  const records = recordImages(before, listed.value, needed, nowMs);
+  const chosen = imagesToRemove(listed.value, records, needed, bytes, nowMs);
+  const removed: HeldImage[] = [];
+  for (const image of chosen) if ((await images.remove(image.id)).ok) removed.push(image);
+  return { records, removed };
+}
+
+/** The ids of the images of all pods here that have not ended. */
+async function neededImages({
+  nodeName,
+  view,
+  driver,
+}: ReliefParts): Promise<ReadonlySet<string> | undefined> {
+  const pods = view.podsOnNode(nodeName).filter((pod) => !isPodTerminal(pod));
+  const ids = new Set<string>();
+  for (const image of new Set(pods.flatMap(podImages))) {
+    const found = await driver.images?.find(image);
+    if (found?.ok === false && found.error.code === 'unavailable') return undefined;
+    if (found?.ok === true && found.value !== undefined) ids.add(found.value.id);
+  }
+  return ids;
+}

@@ -1,0 +1,233 @@
+// Keeps the volumes that this machine has brought: which there are, and for which pods.
+//
+//   pod asks --> written down --> brought --> opened for the pod
+//   pod ends --> closed --> no pod left? --> taken away --> forgotten
+
+import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import type { Result } from '../../../../runtime/index.ts';
+import type {
+  AskedVolume,
+  BroughtPlace,
+  BroughtVolume,
+  VolumeBringer,
+  VolumeUser,
+} from '../../../objects/storage/volume-attacher.ts';
+import type { MachineRecords } from '../machine-records.ts';
+
+/** What is remembered of a volume, from before it is brought until it has been taken away. */
+export interface BroughtRecord extends BroughtVolume {
+  readonly bringer: string;
+  readonly users: readonly VolumeUser[];
+}
+
+/** A volume that somebody here can bring. */
+export interface BroughtPlan {
+  readonly type: 'brought';
+  readonly bringer: string;
+  readonly volume: BroughtVolume;
+  readonly asked: AskedVolume;
+}
+
+export interface BroughtVolumes {
+  /** Undefined when nobody here brings such volumes. Errors are shown in a FailedMount event. */
+  readonly planFor: (asked: AskedVolume) => Result<BroughtPlan> | undefined;
+  /** May be repeated, as before each start of a container. What this run of the peer has done is not done again. */
+  readonly open: (plan: BroughtPlan) => Promise<Result<BroughtPlace>>;
+  /** The pod runs, and its claim may have changed. Opens the volume if this run of the peer has not done so. */
+  readonly refresh: (plan: BroughtPlan) => Promise<Result<void>>;
+  /** Takes back what the pod had. May be repeated, and must be after a failure. */
+  readonly release: (podUid: string) => Promise<Result<void>>;
+  /** The uids of pods for which something was brought. */
+  readonly pods: () => Promise<Result<readonly string[]>>;
+  /** The peer stops. What pods have stays. */
+  readonly close: () => void;
+}
+
+const isUser =
+  (one: VolumeUser) =>
+  (other: VolumeUser): boolean =>
+    one.podUid === other.podUid && one.name === other.name;
+
+const userOf = ({ asked }: BroughtPlan): VolumeUser => ({
+  podUid: asked.pod.metadata?.uid ?? '',
+  name: asked.name,
+});
+
+const sameDetails = (a: BroughtVolume['details'], b: BroughtVolume['details']): boolean =>
+  Object.keys({ ...a, ...b }).every((key) => a[key] === b[key]);
+
+export function createBroughtVolumes(
+  bringers: readonly VolumeBringer[],
+  records: MachineRecords<BroughtRecord>,
+): BroughtVolumes {
+  let reading: Promise<Result<Map<string, BroughtRecord>>> | undefined;
+  let writing: Promise<unknown> = Promise.resolve();
+  /** Work for the same volume follows each other. */
+  const turns = new Map<string, Promise<unknown>>();
+  /** What this run of the peer knows to be in its place: by volume, and by volume and pod. */
+  const placed = new Map<string, BroughtPlace>();
+  const opened = new Map<string, Map<string, BroughtPlace>>();
+
+  /** A failure is no answer for ever: the next call reads again. */
+  const all = async (): Promise<Result<Map<string, BroughtRecord>>> => {
+    reading ??= records
+      .read()
+      .then((read) => (read.ok ? ok(new Map(read.value.map((one) => [one.id, one]))) : read));
+    const known = await reading;
+    if (!known.ok) reading = undefined;
+    return known;
+  };
+  const write = (known: ReadonlyMap<string, BroughtRecord>): Promise<Result<void>> => {
+    const written = writing.then(() => records.write([...known.values()]));
+    writing = written.catch(() => undefined);
+    return written;
+  };
+  const inTurn = <T>(id: string, act: () => Promise<Result<T>>): Promise<Result<T>> => {
+    const done = (turns.get(id) ?? Promise.resolve()).then(act);
+    const turn = done
+      .catch(() => undefined)
+      .then(() => {
+        if (turns.get(id) === turn) turns.delete(id);
+      });
+    turns.set(id, turn);
+    return done;
+  };
+
+  const bringerOf = (name: string): Result<VolumeBringer> => {
+    const found = bringers.find((one) => one.name === name);
+    if (found !== undefined) return ok(found);
+    const why = `this peer has no way to take back volumes of type ${name}: start it as it was started before`;
+    return failed(new SkeinError('unsupported', why));
+  };
+
+  /** The volume without this user. Without any user, it is taken away and forgotten. */
+  const without = async (
+    known: Map<string, BroughtRecord>,
+    record: BroughtRecord,
+    leaving: readonly VolumeUser[],
+  ): Promise<Result<void>> => {
+    const bringer = bringerOf(record.bringer);
+    if (!bringer.ok) return bringer;
+    for (const user of leaving) {
+      opened.get(record.id)?.delete(`${user.podUid}/${user.name}`);
+      const closed = (await bringer.value.perPod?.close(record, user)) ?? ok(undefined);
+      if (!closed.ok) return closed;
+    }
+    const users = record.users.filter((user) => !leaving.some(isUser(user)));
+    if (users.length === 0) {
+      placed.delete(record.id);
+      opened.delete(record.id);
+      const taken = await bringer.value.takeAway(record);
+      // Until it is gone, the last users stay written down, so that somebody asks for this again.
+      if (!taken.ok) return taken;
+      known.delete(record.id);
+    } else known.set(record.id, { ...record, users });
+    return write(known);
+  };
+
+  /** Written down before anything is done, so that all of it is undone. */
+  const noted = async (
+    known: Map<string, BroughtRecord>,
+    { bringer, volume }: BroughtPlan,
+    user: VolumeUser,
+  ): Promise<Result<void>> => {
+    const before = known.get(volume.id);
+    // What this pod has open stays as it is.
+    if (placed.has(volume.id) && before?.users.some(isUser(user)) === true) return ok(undefined);
+    if (before !== undefined && !sameDetails(before.details, volume.details)) {
+      if (before.users.some(({ podUid }) => podUid !== user.podUid)) {
+        const why = 'what an earlier pod had of this volume is still being taken away here';
+        return failed(new SkeinError('conflict', why));
+      }
+      const gone = await without(known, before, before.users);
+      if (!gone.ok) return gone;
+    }
+    const users = known.get(volume.id)?.users ?? [];
+    if (users.some(isUser(user))) return ok(undefined);
+    const { id, details } = volume;
+    known.set(id, { id, details, bringer, users: [...users, user] });
+    return write(known);
+  };
+
+  const open = async ({ bringer: name, volume, asked }: BroughtPlan, user: VolumeUser) => {
+    const bringer = bringerOf(name);
+    if (!bringer.ok) return bringer;
+    const { perPod } = bringer.value;
+    let place = placed.get(volume.id);
+    if (place === undefined) {
+      const brought = await bringer.value.bring(volume, asked);
+      if (!brought.ok) return brought;
+      place = brought.value;
+      placed.set(volume.id, place);
+    }
+    if (perPod === undefined) return ok(place);
+    const mine = opened.get(volume.id) ?? new Map<string, BroughtPlace>();
+    opened.set(volume.id, mine);
+    const key = `${user.podUid}/${user.name}`;
+    const known = mine.get(key);
+    if (known !== undefined) return ok(known);
+    const own = await perPod.open(volume, asked);
+    if (own.ok) mine.set(key, own.value);
+    return own;
+  };
+
+  const openFor = async (plan: BroughtPlan): Promise<Result<BroughtPlace>> => {
+    const known = await all();
+    if (!known.ok) return known;
+    const user = userOf(plan);
+    const written = await noted(known.value, plan, user);
+    return written.ok ? open(plan, user) : written;
+  };
+
+  return {
+    planFor: (asked) => {
+      for (const bringer of bringers) {
+        const volume = bringer.volumeFor(asked);
+        if (volume === undefined) continue;
+        if (!volume.ok) return volume;
+        return ok({ type: 'brought', bringer: bringer.name, volume: volume.value, asked });
+      }
+      return undefined;
+    },
+    open: (plan) => inTurn(plan.volume.id, () => openFor(plan)),
+    refresh: (plan) =>
+      inTurn(plan.volume.id, async (): Promise<Result<void>> => {
+        const place = await openFor(plan);
+        if (!place.ok) return place;
+        const bringer = bringerOf(plan.bringer);
+        if (!bringer.ok) return bringer;
+        const { perPod } = bringer.value;
+        const done = await perPod?.refresh?.(plan.volume, plan.asked, place.value);
+        return done ?? ok(undefined);
+      }),
+    release: async (podUid) => {
+      const known = await all();
+      if (!known.ok) return known;
+      const isLeaving = (user: VolumeUser): boolean => user.podUid === podUid;
+      const ids = [...known.value.values()]
+        .filter(({ users }) => users.some(isLeaving))
+        .map(({ id }) => id);
+      // One that hangs does not keep the others here.
+      const outcomes = await Promise.all(
+        ids.map((id) =>
+          inTurn(id, async () => {
+            const record = known.value.get(id);
+            const leaving = record?.users.filter(isLeaving) ?? [];
+            if (record === undefined || leaving.length === 0) return ok(undefined);
+            return without(known.value, record, leaving);
+          }),
+        ),
+      );
+      return outcomes.find((outcome) => !outcome.ok) ?? ok(undefined);
+    },
+    pods: async () => {
+      const known = await all();
+      if (!known.ok) return known;
+      const users = [...known.value.values()].flatMap((record) => record.users);
+      return ok([...new Set(users.map(({ podUid }) => podUid))]);
+    },
+    close: () => {
+      for (const bringer of bringers) bringer.close?.();
+    },
+  };
+}

@@ -1,0 +1,44 @@
+// Finds pairs of machines whose pods do not reach each other with full packets, or only over their peers.
+
+import type { Check, Finding } from '../finding.ts';
+
+/** Over the mesh; see actors/node/routing/pod-network/. */
+const CARRIED = 'skein-mesh';
+const USUAL_PORT = 7_480;
+
+/** Firewalls refuse by default what enters a machine, also from the links of pods. */
+const openPorts = (port = USUAL_PORT): string => {
+  const last = port + 2;
+  return `ufw allow ${port}:${last}/udp, or firewall-cmd --permanent --add-port=${port}-${last}/udp and firewall-cmd --reload`;
+};
+
+export const podWayCheck: Check = ({ peers }) => {
+  const closed = peers.flatMap(({ name, machine }) =>
+    (machine?.podWays ?? [])
+      .filter(({ isOpen }) => !isOpen)
+      .map(({ node, link, mtu, port }): Finding => ({
+        check: 'pod ways',
+        severity: 'fault',
+        peers: [name, node],
+        sentence: `a packet of ${mtu} bytes from ${name} does not come back from the pods of ${node}, over ${link}`,
+        remedy: `look for a firewall on both machines: ${openPorts(port)}`,
+      })),
+  );
+  const carried = peers.flatMap(({ name, machine }) =>
+    (machine?.podWays ?? [])
+      .filter(({ isOpen, link }) => isOpen && link === CARRIED)
+      .map((way) => ({ name, way })),
+  );
+  // Each pair once, although both ends tell of it.
+  const pairs = new Map(carried.map((one) => [[one.name, one.way.node].sort().join(), one]));
+  const slow = [...pairs.values()].map(({ name, way: { node, hasWire, port } }): Finding => ({
+    check: 'pod ways',
+    severity: 'note',
+    peers: [name, node],
+    sentence: `packets between pods of ${name} and ${node} are carried by their peers, which costs much`,
+    remedy: hasWire
+      ? `let UDP pass on both: ${openPorts(port)}`
+      : 'install wireguard-tools on both, and start their peers again',
+  }));
+  return [...closed, ...slow];
+};

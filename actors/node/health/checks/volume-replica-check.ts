@@ -1,0 +1,25 @@
+// Finds data that is on one machine although it should be on two, and machines that can keep no copies.
+
+import type { Check } from '../finding.ts';
+
+export const copiesCheck: Check = ({ lonely = [], unfit = [] }) => [
+  ...lonely.map(({ claim, why }) => ({
+    check: 'copies',
+    severity: 'fault' as const,
+    peers: [],
+    about: claim,
+    sentence: `claim ${claim} has one copy instead of two: ${why}`,
+    remedy:
+      'bring the other machine back, or let a third one have a copy: see docs/concepts/storage.md',
+  })),
+  ...unfit.map(({ node, missing }) => {
+    const [sentence, remedy] = missing.split(/: (.*)/, 2) as [string, string | undefined];
+    return {
+      check: 'copies',
+      severity: 'note' as const,
+      peers: [node],
+      sentence: `${node} can keep no copies of replicated volumes: ${sentence}`,
+      ...(remedy !== undefined && { remedy }),
+    };
+  }),
+];

@@ -1,0 +1,147 @@
+// Runs all checks on one examination. To add a check, write a file in checks/ and name it here.
+
+import { apiServiceCheck } from './checks/api-service-check.ts';
+import { backupCheck } from './checks/backup-check.ts';
+import { certificateCheck } from './checks/certificate-check.ts';
+import { clockCheck, timeServiceCheck } from './checks/clock-check.ts';
+import { datagramCheck } from './checks/datagram-check.ts';
+import { copiesCheck } from './checks/volume-replica-check.ts';
+import { controlGroupCheck } from './checks/cgroup-check.ts';
+import { diskCheck, slowWriteCheck } from './checks/disk-check.ts';
+import { engineCheck } from './checks/engine-check.ts';
+import { firewallCheck, forwardingCheck } from './checks/firewall-check.ts';
+import { ingressCheck } from './checks/ingress-check.ts';
+import { kernelCheck } from './checks/kernel-check.ts';
+import { linkCheck } from './checks/link-check.ts';
+import { logCheck } from './checks/log-check.ts';
+import { lossCheck, rollbackCheck } from './checks/zone-loss-check.ts';
+import { metricsCheck } from './checks/metrics-check.ts';
+import { openFilesCheck } from './checks/open-files-check.ts';
+import { podNetworkCheck } from './checks/pod-network-check.ts';
+import { podWayCheck } from './checks/pod-path-check.ts';
+import { portCheck } from './checks/port-check.ts';
+import { probeCheck, sandboxCheck } from './checks/probe-check.ts';
+import { receiverCheck } from './checks/receiver-check.ts';
+import { roomCheck } from './checks/capacity-check.ts';
+import { safeModeCheck } from './checks/safe-mode-check.ts';
+import { silenceCheck } from './checks/reachability-check.ts';
+import { singleWriterCheck } from './checks/single-writer-check.ts';
+import { versionCheck } from './checks/version-check.ts';
+import { heldVolumeCheck, lostClaimCheck, volumeCheck } from './checks/volume-check.ts';
+import { watchCheck } from './checks/watch-check.ts';
+import { webhookCheck } from './checks/webhook-check.ts';
+import { zoneCheck } from './checks/zone-check.ts';
+import type { Examination } from './examination.ts';
+import type { Check, Finding } from './finding.ts';
+import type { MachineSurvey } from './machine-survey.ts';
+import { hasPassed } from './probe-result.ts';
+
+/** Of one machine alone, so they can be made before it has a peer. */
+const machineChecks: readonly Check[] = [
+  timeServiceCheck,
+  firewallCheck,
+  forwardingCheck,
+  kernelCheck,
+  engineCheck,
+  podNetworkCheck,
+  controlGroupCheck,
+  portCheck,
+  diskCheck,
+  slowWriteCheck,
+  roomCheck,
+  openFilesCheck,
+  logCheck,
+];
+
+const checks: readonly Check[] = [
+  safeModeCheck,
+  zoneCheck,
+  silenceCheck,
+  probeCheck,
+  sandboxCheck,
+  singleWriterCheck,
+  copiesCheck,
+  webhookCheck,
+  watchCheck,
+  apiServiceCheck,
+  certificateCheck,
+  backupCheck,
+  receiverCheck,
+  ingressCheck,
+  lossCheck,
+  rollbackCheck,
+  linkCheck,
+  clockCheck,
+  versionCheck,
+  datagramCheck,
+  podWayCheck,
+  volumeCheck,
+  heldVolumeCheck,
+  lostClaimCheck,
+  metricsCheck,
+  ...machineChecks,
+];
+
+/** The most findings; faults come first. */
+const FINDINGS_LIMIT = 500;
+
+interface LastProbe {
+  readonly node: string;
+  readonly passed: boolean;
+  readonly ageSeconds: number;
+}
+
+export interface Diagnosis {
+  /** How many members answered, and how many were asked. */
+  readonly answered: number;
+  readonly asked: number;
+  /** The pairs of peers with a direct and with a relayed link, as both ends count them. */
+  readonly direct: number;
+  readonly relayed: number;
+  readonly slowestMs?: number;
+  readonly findings: readonly Finding[];
+  /** The number of findings beyond the limit. */
+  readonly omitted: number;
+  /** The last probe of each node that was probed, the newest first. Absent if none was. */
+  readonly probes?: readonly LastProbe[];
+}
+
+export function diagnose(examination: Examination): Diagnosis {
+  const { peers, silent } = examination;
+  const found = checks.flatMap((check) => check(examination));
+  const ordered = [
+    ...found.filter(({ severity }) => severity === 'fault'),
+    ...found.filter(({ severity }) => severity === 'note'),
+  ];
+  const ends = (count: 'direct' | 'relayed'): number =>
+    peers.reduce((sum, peer) => sum + peer[count], 0);
+  const slowestMs = Math.max(0, ...peers.map((peer) => peer.slowestMs ?? 0));
+  const probes = peers
+    .flatMap(({ name: node, wallMs, machine }): readonly LastProbe[] => {
+      const result = machine?.lastProbe;
+      if (result === undefined) return [];
+      const ageSeconds = Math.max(0, Math.round((wallMs - result.atMs) / 1_000));
+      return [{ node, passed: hasPassed(result), ageSeconds }];
+    })
+    .sort((a, b) => a.ageSeconds - b.ageSeconds);
+  return {
+    answered: peers.length,
+    asked: peers.length + silent.length,
+    // Each link is reported by both ends. If one of them did not answer, it still counts.
+    direct: Math.ceil(ends('direct') / 2),
+    relayed: Math.ceil(ends('relayed') / 2),
+    ...(slowestMs > 0 && { slowestMs: Math.round(slowestMs * 10) / 10 }),
+    findings: ordered.slice(0, FINDINGS_LIMIT),
+    omitted: Math.max(0, ordered.length - FINDINGS_LIMIT),
+    ...(probes.length > 0 && { probes }),
+  };
+}
+
+/** What stands in the way of a peer that is not there yet. */
+export function diagnoseMachine(name: string, machine: MachineSurvey): readonly Finding[] {
+  const links = { direct: 0, relayed: 0, crooked: [], omitted: 0, datagrams: 0, noDatagrams: [] };
+  const clock = { wallMs: 0, aheadMs: 0, inexactMs: 0 };
+  const peer = { peer: name, name, version: '', addresses: [], ...clock, ...links, machine };
+  const examination = { peers: [peer], silent: [], dead: [], nameOf: () => name, waiting: [] };
+  return machineChecks.flatMap((check) => check(examination));
+}

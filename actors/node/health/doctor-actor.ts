@@ -1,0 +1,46 @@
+// The actor that answers other peers' doctors with this peer's report.
+
+import { doorOf, question } from '../../../runtime/index.ts';
+import type { Actor, ActorRef, Protocol } from '../../../runtime/index.ts';
+import type { MachineSurvey } from './machine-survey.ts';
+import { accountOf } from './peer-report.ts';
+import type { AccountSource, PeerAccount } from './peer-report.ts';
+
+export interface DoctorMessage {
+  readonly type: 'account';
+  readonly replyTo: ActorRef<PeerAccount>;
+}
+
+export const doctorProtocol: Protocol<DoctorMessage> = {
+  path: 'doctor',
+  lane: 'control',
+  messages: { account: { faultOf: question() } },
+};
+
+/** The survey of the machine is complete and can be sent to the peer that asked. */
+interface Surveyed {
+  readonly type: 'surveyed';
+  readonly machine: MachineSurvey | undefined;
+  readonly replyTo: ActorRef<PeerAccount>;
+}
+
+export const doctorActor: Actor<DoctorMessage | Surveyed, AccountSource, AccountSource> = {
+  mailboxLimit: 1_000,
+  ...doorOf(doctorProtocol),
+  start: (source) => source,
+  receive: (source, message, ctx) => {
+    const { replyTo } = message;
+    const { survey } = source;
+    if (message.type === 'account' && survey !== undefined) {
+      ctx.run(survey, (outcome) => ({
+        type: 'surveyed',
+        machine: outcome.ok ? outcome.value : undefined,
+        replyTo,
+      }));
+      return source;
+    }
+    const machine = message.type === 'surveyed' ? message.machine : undefined;
+    replyTo.tell(accountOf(source, ctx.clock.wallMs(), ctx.clock.monotonicMs(), machine));
+    return source;
+  },
+};

@@ -1,0 +1,283 @@
+// Asks every member for its report, all at once, with a deadline.
+
+import { VOLUME_PACKAGES } from '../../objects/storage/volume-packages.ts';
+import type { Member, Mesh, PeerId } from '../../../mesh/index.ts';
+import { formatAddress } from '../../../runtime/index.ts';
+import type { ActorSystem, Clock } from '../../../runtime/index.ts';
+import { isNodeReady } from '../../kinds/core/node-status.ts';
+import type { KindId } from '../../kinds/kinds.ts';
+import { findCondition } from '../../kinds/meta/conditions.ts';
+import { qualifiedName } from '../../kinds/meta/meta.ts';
+import { REACHED } from '../../kinds/skein/alert-receiver.ts';
+import { authorityProblem } from '../../objects/ingress/acme-authority.ts';
+import type { ProxyReport } from '../../objects/ingress/proxy-report.ts';
+import { closedNodes, closedPorts } from '../../objects/ingress/ingress-readiness.ts';
+import type { ClosedNode } from '../../objects/ingress/ingress-readiness.ts';
+import type { ObjectView } from '../../objects/objects.ts';
+import { holdersOf, isCutOff, isForManyNodes } from '../../objects/storage/volume-holders.ts';
+import type { StoreStatus } from '../../../consensus/index.ts';
+import { AWAITING_FENCE, FENCE_UNKNOWN } from '../../kinds/pod/single-writer.ts';
+import { lonelyClaims, unfitForCopies } from '../../objects/storage/replicated-volumes.ts';
+import type { LonelyClaim, UnfitNode } from '../../objects/storage/replicated-volumes.ts';
+import { localClaims } from '../../objects/storage/lost-claims.ts';
+import type { LocalClaim } from '../../objects/storage/lost-claims.ts';
+import { doctorProtocol } from './doctor-actor.ts';
+import type { DoctorMessage } from './doctor-actor.ts';
+import { extensionServers } from './extension-servers.ts';
+import type { ExtensionServer } from './extension-servers.ts';
+import { readAccount } from './peer-report.ts';
+import type { PeerAccount } from './peer-report.ts';
+import { sandboxFailures } from './sandbox-failures.ts';
+import type { SandboxFailure } from './sandbox-failures.ts';
+
+/** The annotation of a Node that names its peer. */
+const PEER_ID = 'skein.dev/peer-id';
+
+/** The time limit for a question and its answer, even over a relay or a link that must first be opened. */
+export const ANSWER_LIMIT_MS = 3_000;
+
+export interface Examined extends PeerAccount {
+  /** How far its clock is ahead of the asking peer's; the error is up to half the round trip. */
+  readonly aheadMs: number;
+  readonly inexactMs: number;
+}
+
+interface Silence {
+  readonly peer: PeerId;
+  /** Why there was no answer. */
+  readonly reason: string;
+}
+
+const isAnswer = (one: Examined | Silence): one is Examined => 'wallMs' in one;
+
+/** A zone that waits for the user's decision before it follows a restored home zone. */
+interface PendingRollback {
+  readonly namespace: string;
+  readonly home: string;
+  readonly zone: string;
+}
+
+/** The data for all checks. */
+export interface Examination {
+  /** The peers that answered, sorted by name. */
+  readonly peers: readonly Examined[];
+  /** The living members that did not answer. */
+  readonly silent: readonly Silence[];
+  /** The members that are considered dead. */
+  readonly dead: readonly PeerId[];
+  readonly nameOf: (peer: PeerId) => string;
+  /** Undefined where the log was not looked at. */
+  readonly zone?: ZoneExamination | undefined;
+  readonly backup?: BackupTrouble | undefined;
+  /** Webhooks and other servers of users. */
+  readonly servers?: readonly ExtensionServer[];
+  /** Losses of a zone for which another one has too little room. */
+  readonly losses?: readonly HardLoss[] | undefined;
+  readonly rollbacks?: readonly PendingRollback[] | undefined;
+  /** Machines that should answer for Ingresses. */
+  readonly closedNodes?: readonly ClosedNode[];
+  /** Why authorities are not asked for certificates, although somebody named them. */
+  readonly unasked?: readonly string[];
+  readonly proxy?: ProxyReport | undefined;
+  /** Volumes for a single node whose node is lost, and may still write. */
+  readonly heldVolumes?: readonly {
+    readonly volume: string;
+    readonly node: string;
+    readonly hasNode: boolean;
+  }[];
+  /** What machines must be able to mount, such as `nfs`. */
+  readonly volumeTypes?: readonly string[];
+  /** Claims whose data is on one machine, although it should be on two. */
+  readonly lonely?: readonly LonelyClaim[];
+  /** Receivers of alerts that were not reached the last time. */
+  readonly unreached?: readonly { readonly receiver: string; readonly why: string }[];
+  /** What machines lack to keep copies of volumes, if any claim wants copies. */
+  readonly unfit?: readonly UnfitNode[];
+  /** Claims with their data on one node, and whether a member has that name. */
+  readonly localClaims?: readonly (LocalClaim & { readonly isMember: boolean })[];
+  readonly sandboxFailures?: readonly SandboxFailure[];
+  /** Pods that wait until a person confirms that they have ended. */
+  readonly waiting: readonly {
+    readonly pod: string;
+    readonly node: string;
+    readonly remedy: string;
+  }[];
+}
+
+/** The copies of `zone` would need so many thousandths of processors more in the other one. */
+export interface HardLoss {
+  readonly zone: string;
+  readonly other: string;
+  readonly missingMillis: number;
+}
+
+/** What is wrong with scheduled backups. */
+export interface BackupTrouble {
+  /** The age of the last one, if it is too old. */
+  readonly lateHours?: number;
+  readonly failure?: { readonly by: string; readonly why: string };
+}
+
+/** What the log says, beside who is here. */
+export interface ZoneExamination {
+  /** Members of the log that the mesh has not met. */
+  readonly unseen: readonly PeerId[];
+  readonly voters: readonly PeerId[];
+  /** Those of them that are not alive. */
+  readonly missingVoters: readonly PeerId[];
+  readonly hasLeader: boolean;
+  /** Peers that answered, run pods, and have no Node. */
+  readonly nodeless: readonly PeerId[];
+}
+
+/** The zone's list of members, and who leads it. */
+export interface ZoneRegister {
+  readonly members: () => readonly { readonly peer: PeerId; readonly name: string }[];
+  readonly status: () => Pick<StoreStatus, 'leader' | 'voters' | 'witnesses'>;
+}
+
+export interface ExaminationParts {
+  readonly system: Pick<ActorSystem, 'ask' | 'ref'>;
+  readonly mesh: Pick<Mesh, 'self' | 'members' | 'member'>;
+  readonly clock: Clock;
+  readonly view: Pick<ObjectView, 'list' | 'listContaining'>;
+  readonly register?: ZoneRegister;
+  readonly backup?: () => BackupTrouble | undefined;
+  readonly losses?: () => readonly HardLoss[];
+  readonly rollbacks?: () => readonly PendingRollback[];
+  readonly proxy?: () => ProxyReport;
+}
+
+export async function examine({
+  system,
+  mesh,
+  clock,
+  view,
+  register,
+  backup,
+  losses,
+  rollbacks,
+  proxy,
+}: ExaminationParts): Promise<Examination> {
+  const ask = async ({ peer }: Member): Promise<Examined | Silence> => {
+    const askedMs = clock.wallMs();
+    const ref = system.ref<DoctorMessage>(formatAddress({ peer, path: doctorProtocol.path }));
+    const question = (replyTo: DoctorMessage['replyTo']): DoctorMessage => ({
+      type: 'account',
+      replyTo,
+    });
+    const answer = await system.ask<DoctorMessage, PeerAccount>(ref, question, ANSWER_LIMIT_MS);
+    if (!answer.ok) return { peer, reason: answer.error.message };
+    const account = readAccount(answer.value);
+    // A peer can report only for itself.
+    if (account?.peer !== peer) return { peer, reason: 'its answer is not understood' };
+    const answeredMs = clock.wallMs();
+    return {
+      ...account,
+      aheadMs: account.wallMs - (askedMs + answeredMs) / 2,
+      inexactMs: (answeredMs - askedMs) / 2,
+    };
+  };
+  const members = mesh.members();
+  const living = members.filter(({ status }) => status === 'alive' || status === 'suspect');
+  const answers = await Promise.all(living.map(ask));
+  const peers = answers.filter(isAnswer).sort((a, b) => (a.name < b.name ? -1 : 1));
+  const listed = new Map(register?.members().map(({ peer, name }) => [peer, name]));
+  const names = new Set(listed.values());
+  return {
+    peers,
+    silent: answers.filter((answer): answer is Silence => !isAnswer(answer)),
+    dead: members.filter(({ status }) => status === 'dead').map(({ peer }) => peer),
+    nameOf: (peer) => mesh.member(peer)?.facts.name ?? listed.get(peer) ?? peer,
+    zone: register && zoneOf(register, peers, mesh, view),
+    backup: backup?.(),
+    losses: losses?.(),
+    rollbacks: rollbacks?.(),
+    servers: extensionServers(view),
+    closedNodes: [...closedNodes(view.list('Node')), ...closedPorts(view.list('Node'))],
+    unasked: view.list('IngressClass').flatMap((one) => authorityProblem(one) ?? []),
+    proxy: proxy?.(),
+    heldVolumes: heldVolumes(view),
+    volumeTypes: mountedTypes(view),
+    waiting: waitingWriters(view),
+    lonely: lonelyClaims(view),
+    unfit: unfitForCopies(view),
+    unreached: unreached(view),
+    localClaims: localClaims(view.list('PersistentVolume')).map((one) => ({
+      ...one,
+      isMember: register === undefined || names.has(one.node),
+    })),
+    sandboxFailures: sandboxFailures(view),
+  };
+}
+
+function zoneOf(
+  register: ZoneRegister,
+  answered: readonly Examined[],
+  mesh: ExaminationParts['mesh'],
+  view: ExaminationParts['view'],
+): ZoneExamination {
+  const { leader, voters, witnesses } = register.status();
+  const members = register.members().map(({ peer }) => peer);
+  const isHere = (peer: PeerId): boolean => mesh.member(peer)?.status === 'alive';
+  const nodes = view.list('Node').map(({ metadata }) => metadata?.annotations?.[PEER_ID]);
+  const ofZone = answered.filter(({ peer }) => members.includes(peer) && !witnesses.includes(peer));
+  return {
+    unseen: members.filter((peer) => mesh.member(peer) === undefined),
+    voters,
+    missingVoters: voters.filter((peer) => !isHere(peer)),
+    hasLeader: leader !== undefined,
+    nodeless: ofZone.map(({ peer }) => peer).filter((peer) => !nodes.includes(peer)),
+  };
+}
+
+const unreached = (
+  view: Pick<ObjectView, 'list' | 'listContaining'>,
+): NonNullable<Examination['unreached']> =>
+  view.list('AlertReceiver').flatMap(({ metadata, status }) => {
+    const reached = findCondition(status?.conditions, REACHED);
+    if (reached?.status !== 'False') return [];
+    return [{ receiver: metadata?.name ?? '', why: reached.message ?? '' }];
+  });
+
+function heldVolumes(
+  view: Pick<ObjectView, 'list' | 'listContaining'>,
+): NonNullable<Examination['heldVolumes']> {
+  const nodes = new Map(view.list('Node').map((node) => [node.metadata?.name ?? '', node]));
+  const get = ((kind: KindId, _namespace: string, name: string) =>
+    view.list(kind).find(({ metadata }) => metadata?.name === name)) as ObjectView['get'];
+  const isLost = (name: string): boolean => {
+    const node = nodes.get(name);
+    return node === undefined || !isNodeReady(node);
+  };
+  return view.list('PersistentVolume').flatMap((volume) =>
+    holdersOf(volume)
+      .filter((node) => !isForManyNodes(volume) && isLost(node))
+      .filter((node) => !isCutOff({ get }, volume, node))
+      .map((node) => ({
+        volume: volume.metadata?.name ?? '',
+        node,
+        hasNode: nodes.has(node),
+      })),
+  );
+}
+
+/** Those for which a machine needs programs of its own. */
+function mountedTypes(view: Pick<ObjectView, 'list' | 'listContaining'>): readonly string[] {
+  const sources = [
+    ...view.list('PersistentVolume').map(({ spec }) => spec ?? {}),
+    ...view.list('Pod').flatMap(({ spec }) => spec?.volumes ?? []),
+  ];
+  return Object.keys(VOLUME_PACKAGES).filter((type) => sources.some((source) => type in source));
+}
+
+const waitingWriters = (
+  view: Pick<ObjectView, 'list' | 'listContaining'>,
+): Examination['waiting'] =>
+  view.list('Pod').flatMap((pod) => {
+    const condition = findCondition(pod.status?.conditions, AWAITING_FENCE);
+    if (condition?.reason !== FENCE_UNKNOWN) return [];
+    const { name, namespace } = pod.metadata ?? {};
+    const remedy = `make sure that the machine is off, then kubectl delete pod ${name} -n ${namespace} --force --grace-period=0`;
+    return [{ pod: qualifiedName(pod), node: pod.spec?.nodeName ?? '', remedy }];
+  });

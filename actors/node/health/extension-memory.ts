@@ -1,0 +1,123 @@
+// What this peer noticed of users' servers lately: webhooks that failed, and when certificates end.
+
+import { z } from 'zod';
+import type { Clock } from '../../../runtime/index.ts';
+import type { WebhookCall } from '../../admission/webhooks/webhook-call.ts';
+import type { HearConverter } from '../../objects/conversion/conversion.ts';
+import type { SawCertificate } from '../../objects/routing/services/certificate-validity.ts';
+
+/** A webhook that has not failed for this time is forgotten. */
+const LATELY_MS = 10 * 60_000;
+/** How many are remembered and told. Beyond that, the one that was noticed longest ago is forgotten. */
+const WEBHOOKS_LIMIT = 64;
+const CERTIFICATES_LIMIT = 256;
+/** What was seen before may have been renewed since. */
+const CERTIFICATE_SEEN_MS = 24 * 60 * 60_000;
+const WHY_LENGTH = 512;
+
+const count = z.number().int().nonnegative();
+
+export const extensionSchema = z.object({
+  webhooks: z
+    .array(
+      z.object({
+        /** For an admission webhook kind and name of the configuration and its own name, else as `converterId`. */
+        id: z.string().max(1_024),
+        /** The first failure, by the wall clock. */
+        sinceMs: z.number(),
+        refused: count,
+        /** Requests that went on without it. */
+        passed: count,
+        /** The last failure. */
+        why: z.string().max(WHY_LENGTH),
+        /** Whether it has answered since. */
+        answersAgain: z.boolean(),
+      }),
+    )
+    .max(WEBHOOKS_LIMIT),
+  certificates: z
+    .array(
+      z.object({
+        /** `HOST:PORT` */
+        server: z.string().max(512),
+        /** Absent if it has ended already. */
+        life: z.object({ fromMs: z.number(), untilMs: z.number() }).optional(),
+      }),
+    )
+    .max(CERTIFICATES_LIMIT),
+});
+
+export type ExtensionAccount = z.infer<typeof extensionSchema>;
+type Trouble = ExtensionAccount['webhooks'][number];
+type Certificate = ExtensionAccount['certificates'][number];
+
+export interface ExtensionMemory {
+  readonly onCall: (call: WebhookCall) => void;
+  readonly onConversion: HearConverter;
+  readonly sawCertificate: SawCertificate;
+  /** Undefined if there is nothing to tell. */
+  readonly tell: () => ExtensionAccount | undefined;
+}
+
+export const converterId = (definition: string): string => `converter ${definition}`;
+
+/** Makes the entry the newest, and forgets the oldest if there are too many. */
+function keep<T>(known: Map<string, T>, key: string, value: T, limit: number): void {
+  known.delete(key);
+  known.set(key, value);
+  if (known.size > limit) known.delete(known.keys().next().value!);
+}
+
+export function createExtensionMemory(clock: Clock): ExtensionMemory {
+  const troubles = new Map<string, Trouble & { readonly lastMs: number }>();
+  const certificates = new Map<string, Certificate & { readonly seenMs: number }>();
+  const recent = (id: string) => {
+    const known = troubles.get(id);
+    return known === undefined || clock.monotonicMs() - known.lastMs > LATELY_MS
+      ? undefined
+      : known;
+  };
+
+  const answered = (id: string, failure: string | undefined, isIgnored: boolean): void => {
+    const known = recent(id);
+    if (failure === undefined) {
+      if (known !== undefined) troubles.set(id, { ...known, answersAgain: true });
+      return;
+    }
+    const { sinceMs = clock.wallMs(), refused = 0, passed = 0 } = known ?? {};
+    const counts = isIgnored ? { refused, passed: passed + 1 } : { refused: refused + 1, passed };
+    const why = failure.slice(0, WHY_LENGTH);
+    const lastMs = clock.monotonicMs();
+    const trouble = { id, sinceMs, ...counts, why, answersAgain: false, lastMs };
+    keep(troubles, id, trouble, WEBHOOKS_LIMIT);
+  };
+
+  const sawCertificate: SawCertificate = (server, life) => {
+    const seen = { server, ...(life !== undefined && { life }), seenMs: clock.monotonicMs() };
+    keep(certificates, server, seen, CERTIFICATES_LIMIT);
+  };
+
+  const tell = (): ExtensionAccount | undefined => {
+    const sinceMs = clock.monotonicMs() - CERTIFICATE_SEEN_MS;
+    const told = {
+      webhooks: [...troubles.keys()].flatMap((id) => {
+        const known = recent(id);
+        if (known === undefined) return [];
+        const { lastMs: _, ...trouble } = known;
+        return [trouble];
+      }),
+      certificates: [...certificates.values()]
+        .filter(({ seenMs }) => seenMs >= sinceMs)
+        .map(({ server, life }) => (life === undefined ? { server } : { server, life })),
+    };
+    return told.webhooks.length + told.certificates.length === 0 ? undefined : told;
+  };
+
+  return {
+    onCall: ({ id, isIgnored, outcome }) =>
+      answered(id, outcome.type === 'failed' ? outcome.why : undefined, isIgnored),
+    onConversion: (definition, failure) => answered(converterId(definition), failure, false),
+    sawCertificate,
+    tell,
+  };
+}

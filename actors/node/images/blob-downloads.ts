@@ -1,0 +1,100 @@
+// All blobs that are on their way to this machine, each once, and those that came just now.
+
+import { createSingleFlight } from '../../../runtime/index.ts';
+import type { Clock, Result, Timer } from '../../../runtime/index.ts';
+import type { OpenBlob } from '../../objects/images/engine-content.ts';
+import { beginArrival } from './blob-download.ts';
+import type { BlobArrival, BlobSource } from './blob-download.ts';
+import type { BlobFile, BlobFiles } from './blob-files.ts';
+
+/** Machines that start the same pods ask within this time. Then the engines have it, and the file goes. */
+const KEPT_MS = 60_000;
+const TIDY_MS = 15_000;
+
+interface Held {
+  readonly file: BlobFile;
+  readonly arrival: BlobArrival;
+  readers: number;
+  usedMs: number;
+}
+
+export interface BlobArrivals {
+  /** Joins the arrival that there is, or begins one from these sources. */
+  readonly follow: (
+    digest: string,
+    sources: readonly BlobSource[],
+    offset: number,
+  ) => Promise<Result<OpenBlob>>;
+  readonly find: (digest: string) => BlobArrival | undefined;
+  readonly close: () => void;
+}
+
+export function createBlobArrivals(files: BlobFiles, clock: Clock): BlobArrivals {
+  const held = new Map<string, Held>();
+  const beginning = createSingleFlight<Held>();
+  let timer: Timer | undefined;
+  /** What an earlier run of this peer left, unless somebody has asked for it since. */
+  const left = new Set<string>();
+  const startedMs = clock.monotonicMs();
+  const begin = async (digest: string, sources: readonly BlobSource[]): Promise<Held> => {
+    left.delete(digest);
+    const known = held.get(digest);
+    if (known !== undefined && known.arrival.phase() !== 'failed') return known;
+    // What arrived before goes on from there.
+    await known?.file.close();
+    const file = await files.open(digest);
+    const arrival = beginArrival(digest, file, sources);
+    const made = { file, arrival, readers: 0, usedMs: clock.monotonicMs() };
+    held.set(digest, made);
+    timer ??= clock.setTimer(TIDY_MS, tidy);
+    return made;
+  };
+  const tidy = (): void => {
+    const nowMs = clock.monotonicMs();
+    for (const [digest, { file, arrival, readers, usedMs }] of held) {
+      if (readers > 0 || arrival.phase() === 'arriving' || nowMs - usedMs < KEPT_MS) continue;
+      held.delete(digest);
+      void file.remove().catch(() => undefined);
+    }
+    if (nowMs - startedMs >= KEPT_MS) {
+      for (const digest of left) {
+        void files.open(digest).then(
+          (file) => file.remove(),
+          () => undefined,
+        );
+      }
+      left.clear();
+    }
+    const isTidy = held.size === 0 && left.size === 0;
+    timer = isTidy ? undefined : clock.setTimer(TIDY_MS, tidy);
+  };
+  const counted = async function* (one: Held, bytes: OpenBlob['bytes']) {
+    one.readers += 1;
+    try {
+      yield* bytes;
+    } finally {
+      one.readers -= 1;
+      one.usedMs = clock.monotonicMs();
+    }
+  };
+  const isReady = files.left().then((digests) => {
+    for (const digest of digests) left.add(digest);
+    if (left.size > 0) timer ??= clock.setTimer(TIDY_MS, tidy);
+  });
+
+  return {
+    follow: async (digest, sources, offset) => {
+      await isReady;
+      const one = await beginning(digest, () => begin(digest, sources));
+      one.usedMs = clock.monotonicMs();
+      const opened = await one.arrival.open(offset);
+      if (!opened.ok) return opened;
+      return { ok: true, value: { ...opened.value, bytes: counted(one, opened.value.bytes) } };
+    },
+    find: (digest) => held.get(digest)?.arrival,
+    close: () => {
+      timer?.cancel();
+      for (const { file } of held.values()) void file.close();
+    },
+  };
+}

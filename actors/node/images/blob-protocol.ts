@@ -1,0 +1,177 @@
+// How peers give each other blobs: a question, a line of JSON as the answer, then the bytes.
+//
+//   asks: digest, offset  -->  {"sizeBytes":…}\n bytes …        one byte back for each piece that was taken
+
+import type { Duplex } from 'node:stream';
+import { z } from 'zod';
+import type { Mesh } from '../../../mesh/index.ts';
+import { asSkeinError, failed, ok, SkeinError } from '../../../runtime/index.ts';
+import type { Clock, ErrorCode, Result } from '../../../runtime/index.ts';
+import { isDigest } from '../../objects/images/engine-content.ts';
+import type { OpenBlob } from '../../objects/images/engine-content.ts';
+import { createYieldingWindow } from './congestion-window.ts';
+
+export const BLOB_PROTOCOL = '/skein/image-blob/1';
+const PIECE_BYTES = 64 * 1024;
+const LINE_LIMIT_BYTES = 4 * 1024;
+/** Longer than a slow line takes for what a peer sends at once. */
+const SILENCE_LIMIT_MS = 5 * 60_000;
+const END_OF_LINE = 10;
+
+const text = z.string().min(1).max(512);
+const question = z.object({
+  digest: z.string().refine(isDigest),
+  offset: z.number().int().nonnegative(),
+  /** With it, the other peer fetches the blob if it has to. */
+  from: z
+    .object({
+      registry: text,
+      repository: text,
+      kind: z.enum(['manifests', 'blobs']),
+      credentials: z.object({ username: z.string(), password: z.string() }).optional(),
+    })
+    .optional(),
+});
+export type BlobQuestion = z.infer<typeof question>;
+
+type Answer = { readonly sizeBytes: number } | { readonly code: ErrorCode; readonly why: string };
+type Chunks = Pick<AsyncIterator<Buffer>, 'next'>;
+
+/** Asks another peer. Errors: those of that peer, unavailable, and timeout for one that goes silent. */
+export async function askForBlob(
+  mesh: Pick<Mesh, 'openStream'>,
+  peer: string,
+  asked: BlobQuestion,
+  clock: Pick<Clock, 'setTimer'>,
+): Promise<Result<OpenBlob>> {
+  const opened = await mesh.openStream(peer, BLOB_PROTOCOL, asked);
+  if (!opened.ok) return opened;
+  const stream = opened.value;
+  try {
+    const chunks = impatient(stream, clock);
+    const { line, rest } = await readLine(chunks);
+    const answer = JSON.parse(line) as Answer;
+    if ('sizeBytes' in answer) {
+      return ok({ sizeBytes: answer.sizeBytes, bytes: acknowledged(stream, chunks, rest) });
+    }
+    stream.destroy();
+    return failed(new SkeinError(answer.code, answer.why));
+  } catch (error) {
+    stream.destroy();
+    return failed(asSkeinError(error));
+  }
+}
+
+/** A peer may hang although its link lives, and the next one would never be asked. */
+function impatient(stream: Duplex, clock: Pick<Clock, 'setTimer'>): Chunks {
+  const chunks = stream[Symbol.asyncIterator]() as AsyncIterator<Buffer>;
+  const giveUp = (): void =>
+    void stream.destroy(new SkeinError('timeout', 'the other peer sends nothing any more'));
+  return {
+    next: async () => {
+      const timer = clock.setTimer(SILENCE_LIMIT_MS, giveUp);
+      try {
+        return await chunks.next();
+      } finally {
+        timer.cancel();
+      }
+    },
+  };
+}
+
+async function readLine(chunks: Chunks): Promise<{ readonly line: string; readonly rest: Buffer }> {
+  let held = Buffer.alloc(0);
+  for (;;) {
+    const next = await chunks.next();
+    if (next.done === true) throw new SkeinError('unavailable', 'the other peer hung up');
+    held = Buffer.concat([held, next.value]);
+    const end = held.indexOf(END_OF_LINE);
+    if (end !== -1) return { line: held.toString('utf8', 0, end), rest: held.subarray(end + 1) };
+    if (held.length > LINE_LIMIT_BYTES) throw new SkeinError('too-large', 'no end of the answer');
+  }
+}
+
+async function* acknowledged(
+  stream: Duplex,
+  chunks: Chunks,
+  rest: Buffer,
+): AsyncGenerator<Uint8Array> {
+  let untold = 0;
+  const took = (bytes: number): void => {
+    untold += bytes;
+    const pieces = Math.floor(untold / PIECE_BYTES);
+    untold -= pieces * PIECE_BYTES;
+    if (pieces > 0 && stream.writable) stream.write(Buffer.alloc(pieces));
+  };
+  try {
+    if (rest.length > 0) yield rest;
+    took(rest.length);
+    for (;;) {
+      const next = await chunks.next();
+      if (next.done === true) return;
+      yield next.value;
+      took(next.value.length);
+    }
+  } finally {
+    stream.destroy();
+  }
+}
+
+/** Answers one question of another peer. */
+export async function giveBlob(
+  stream: Duplex,
+  header: unknown,
+  find: (asked: BlobQuestion) => Promise<Result<OpenBlob>>,
+  clock: Pick<Clock, 'monotonicMs'>,
+): Promise<void> {
+  const asked = question.safeParse(header);
+  // Also after an error, such as that of a full disk, the other peer must not go on waiting.
+  const found = asked.success
+    ? await find(asked.data).catch((error: unknown) => failed(asSkeinError(error)))
+    : failed(new SkeinError('invalid', 'this question for a blob is malformed'));
+  if (!found.ok) {
+    const answer: Answer = { code: found.error.code, why: found.error.message };
+    stream.end(`${JSON.stringify(answer)}\n`);
+    stream.resume();
+    return;
+  }
+  const { sizeBytes, bytes } = found.value;
+  stream.write(`${JSON.stringify({ sizeBytes } satisfies Answer)}\n`);
+  try {
+    await sendSparingly(stream, bytes, clock);
+    stream.end();
+  } catch (error) {
+    stream.destroy(asSkeinError(error));
+  }
+}
+
+async function sendSparingly(
+  stream: Duplex,
+  bytes: OpenBlob['bytes'],
+  clock: Pick<Clock, 'monotonicMs'>,
+): Promise<void> {
+  const window = createYieldingWindow();
+  const sentAtMs: number[] = [];
+  let wake = (): void => undefined;
+  stream.on('data', (taken: Buffer) => {
+    const nowMs = clock.monotonicMs();
+    for (const sentMs of sentAtMs.splice(0, taken.length)) window.taken(nowMs - sentMs, nowMs);
+    wake();
+  });
+  stream.on('close', () => wake());
+  let untold = 0;
+  for await (const chunk of bytes) {
+    for (let at = 0; at < chunk.length; at += PIECE_BYTES) {
+      while (sentAtMs.length >= window.pieces() && !stream.destroyed) {
+        await new Promise<void>((resolve) => (wake = resolve));
+      }
+      if (stream.destroyed) return;
+      const piece = chunk.subarray(at, at + PIECE_BYTES);
+      stream.write(piece);
+      untold += piece.length;
+      if (untold < PIECE_BYTES) continue;
+      untold -= PIECE_BYTES;
+      sentAtMs.push(clock.monotonicMs());
+    }
+  }
+}

@@ -1,0 +1,126 @@
+// Keeps loaded images at two peers: this one gets what it should have, and lets go of what nobody wants any more.
+//
+//   a look each minute, or when images come and go --> get one blob after the other --> look again
+
+import { asSkeinError, unreachable } from '../../../runtime/index.ts';
+import type { Actor, Context, Result, SkeinError } from '../../../runtime/index.ts';
+import type { LoadedImage } from '../../objects/images/loaded-images.ts';
+import type { OpenBlob } from '../../objects/images/engine-content.ts';
+import { keepersOf } from './blob-sources.ts';
+import { takePiece } from './image-loading.ts';
+import type { KeptBlobs } from './loaded-blobs.ts';
+
+const LOOK_MS = 60_000;
+/** A machine that restarts keeps its turn so long. */
+const ABSENCE_MS = 10 * 60_000;
+
+export interface KeptImagesOptions {
+  readonly self: string;
+  readonly kept: KeptBlobs;
+  readonly loaded: () => readonly LoadedImage[];
+  /** All peers with a container engine that have not left, and whether they live. */
+  readonly peers: () => readonly { readonly peer: string; readonly isAlive: boolean }[];
+  readonly ask: (digest: string, offset: number) => Promise<Result<OpenBlob>>;
+  /** Called when images come or go. Returns how to stop. */
+  readonly watch: (changed: () => void) => () => void;
+}
+
+type KeptImagesMessage =
+  | { readonly type: 'look' }
+  | { readonly type: 'looked'; readonly outcome: Result<void> };
+
+interface KeptImagesState extends KeptImagesOptions {
+  /** Since when peers are away. */
+  readonly goneMs: Map<string, number>;
+  isBusy: boolean;
+  /** Why an image was missing when that was logged last. */
+  told: string | undefined;
+  readonly stop: () => void;
+}
+
+export const keptImagesActor: Actor<KeptImagesMessage, KeptImagesState, KeptImagesOptions> = {
+  start: (options, ctx) => {
+    ctx.self.tell({ type: 'look' });
+    const stop = options.watch(() => ctx.self.tell({ type: 'look' }));
+    return { ...options, goneMs: new Map(), isBusy: false, told: undefined, stop };
+  },
+  receive: (state, message, ctx) => {
+    switch (message.type) {
+      case 'look':
+        look(state, ctx);
+        return state;
+      case 'looked':
+        state.isBusy = false;
+        tellOnce(state, message.outcome, ctx);
+        return state;
+      default:
+        return unreachable(message);
+    }
+  },
+  stopped: ({ stop }) => stop(),
+};
+
+/** In a zone that was restored from a backup, an image may be missing until somebody loads it again. */
+function tellOnce(
+  state: KeptImagesState,
+  outcome: Result<void>,
+  { log }: Context<KeptImagesMessage>,
+): void {
+  const why = outcome.ok ? undefined : outcome.error.message;
+  if (why !== undefined && why !== state.told) log.warn('a loaded image is not here yet', { why });
+  state.told = why;
+}
+
+function look(state: KeptImagesState, ctx: Context<KeptImagesMessage>): void {
+  ctx.after('look', LOOK_MS, { type: 'look' });
+  if (state.isBusy) return;
+  const { kept, self, goneMs } = state;
+  const nowMs = ctx.clock.monotonicMs();
+  const present = state.peers().flatMap(({ peer, isAlive }) => {
+    if (isAlive) goneMs.delete(peer);
+    else if (!goneMs.has(peer)) goneMs.set(peer, nowMs);
+    return isAlive || nowMs - goneMs.get(peer)! < ABSENCE_MS ? [peer] : [];
+  });
+  const all = state.loaded();
+  const own = all.filter(({ digest }) => keepersOf(digest, present).includes(self));
+  state.isBusy = true;
+  ctx.run(
+    async () => {
+      await kept.removeOthers(
+        new Set(all.flatMap(({ blobs }) => blobs.map(({ digest }) => digest))),
+      );
+      await completeAll(state, own);
+    },
+    (outcome) => ({ type: 'looked', outcome }),
+  );
+}
+
+/** An image that nobody has any more holds up no other. Throws the first reason. */
+async function completeAll(state: KeptImagesState, own: readonly LoadedImage[]): Promise<void> {
+  const missing: SkeinError[] = [];
+  for (const image of own) {
+    try {
+      await complete(state, image);
+    } catch (error) {
+      missing.push(asSkeinError(error));
+    }
+  }
+  if (missing[0] !== undefined) throw missing[0];
+}
+
+/** Throws the reason why it is not complete. */
+async function complete({ kept, ask }: KeptImagesState, image: LoadedImage): Promise<void> {
+  for (const { digest, sizeBytes } of image.blobs) {
+    const begun = await takePiece(kept, { digest, sizeBytes, offset: 0, bytes: new Uint8Array() });
+    if (!begun.ok) throw begun.error;
+    let offset = begun.value;
+    if (offset === sizeBytes) continue;
+    const opened = await ask(digest, offset);
+    if (!opened.ok) throw opened.error;
+    for await (const bytes of opened.value.bytes) {
+      const taken = await takePiece(kept, { digest, sizeBytes, offset, bytes });
+      if (!taken.ok) throw taken.error;
+      offset = taken.value;
+    }
+  }
+}

@@ -1,0 +1,51 @@
+// Listens on loopback for the container engine of this machine.
+
+import { createServer } from 'node:http';
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import type { DoorAnswer, OpenImageDoor } from './image-server.ts';
+
+const HOST = '127.0.0.1';
+/** Always the same where it is free, for people who look at what listens on their machine. */
+const USUAL_PORT = 7478;
+
+export const openLoopbackDoor: OpenImageDoor = async (answer) => {
+  const server = createServer((request, response) => {
+    const { authorization, range } = request.headers;
+    const { method = '', url = '' } = request;
+    answer({ method, url, authorization, range })
+      .then((found) => send(request, response, found))
+      .catch(() => response.destroy());
+  });
+  const listen = (port: number): Promise<void> =>
+    new Promise((resolve, reject) => {
+      server.once('error', reject);
+      server.listen({ host: HOST, port }, () => {
+        server.off('error', reject);
+        resolve();
+      });
+    });
+  // Another peer on this machine may have it.
+  await listen(USUAL_PORT).catch(() => listen(0));
+  server.on('error', () => undefined);
+  server.unref();
+  return {
+    address: `${HOST}:${(server.address() as AddressInfo).port}`,
+    close: () => {
+      server.close();
+      server.closeAllConnections();
+    },
+  };
+};
+
+async function send(
+  { method }: IncomingMessage,
+  response: ServerResponse,
+  { status, headers, bytes }: DoorAnswer,
+): Promise<void> {
+  response.writeHead(status, headers);
+  if (bytes === undefined || method === 'HEAD') response.end();
+  else await pipeline(Readable.from(bytes, { objectMode: false }), response);
+}

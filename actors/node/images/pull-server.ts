@@ -1,0 +1,235 @@
+// Answers the container engine of this machine while it pulls, and other peers that ask for blobs.
+
+import {
+  asSkeinError,
+  failed,
+  randomHex,
+  shuffled,
+  SkeinError,
+  wait,
+} from '../../../runtime/index.ts';
+import type { Clock, Random, Result } from '../../../runtime/index.ts';
+import type { Mesh } from '../../../mesh/index.ts';
+import { onePiece } from '../../objects/images/engine-content.ts';
+import type { EngineContent, OpenBlob } from '../../objects/images/engine-content.ts';
+import type { RegistryCredentials } from '../../objects/images/image-store.ts';
+import type { BlobSource } from './blob-download.ts';
+import type { BlobArrivals } from './blob-downloads.ts';
+import { blobOrder } from './blob-sources.ts';
+import type { BlobStep } from './blob-sources.ts';
+import { askForBlob, BLOB_PROTOCOL, giveBlob } from './blob-protocol.ts';
+import type { BlobQuestion } from './blob-protocol.ts';
+import { askedBlob, doorName, passwordOf } from './registry-request.ts';
+import type { AskedBlob, DoorRequest } from './registry-request.ts';
+import type { DoorAnswer, OpenImageDoor } from './image-server.ts';
+import type { KeptBlobs } from './loaded-blobs.ts';
+import { MANIFEST_LIMIT_BYTES, manifestType, readManifest } from './manifest.ts';
+import type { Registries, RegistryPlace } from './registry.ts';
+
+const PASSWORD_BYTES = 16;
+const HEARD_LIMIT_MS = 2_000;
+const LOOK_AGAIN_MS = 50;
+
+export interface PullWish {
+  /** Of the image's first manifest. */
+  readonly digest: string;
+  readonly place: RegistryPlace;
+  readonly isRegistryAway: boolean;
+}
+
+interface OpenPull {
+  /** What the engine has to ask for, and with what. */
+  readonly name: string;
+  readonly credentials: RegistryCredentials;
+  /** Returns the digests of which the engine has got damaged pieces. */
+  readonly close: () => readonly string[];
+}
+
+export interface PullDesk {
+  readonly open: (wish: PullWish) => OpenPull;
+  readonly close: () => void;
+}
+
+export interface PullDeskOptions {
+  readonly content: EngineContent;
+  readonly kept: Pick<KeptBlobs, 'open'>;
+  readonly arrivals: BlobArrivals;
+  readonly registries: Registries;
+  readonly mesh: Pick<Mesh, 'self' | 'openStream' | 'handleStream'>;
+  /** All peers that live and may have images, this one included. */
+  readonly peers: () => readonly string[];
+  /** Those that say they have this image. */
+  readonly holders: (digest: string) => readonly string[];
+  readonly mirrors: (registry: string) => readonly string[];
+  /** Whether a pod of that peer has an image from there. No peer can have others ask whatever it likes. */
+  readonly isUsedBy: (peer: string, registry: string, repository: string) => boolean;
+  readonly openDoor: OpenImageDoor;
+  readonly clock: Clock;
+  readonly random: Random;
+}
+
+interface Pull extends PullWish {
+  readonly holders: readonly string[];
+  readonly damaged: Set<string>;
+  /** Who gave the last blob probably has the next one. */
+  giver?: string;
+}
+
+export async function openPullDesk(options: PullDeskOptions): Promise<PullDesk> {
+  const { content, kept, arrivals, registries, mesh, clock, random } = options;
+  const pulls = new Map<string, Pull>();
+
+  const sourceOf = (pull: Pull, { kind, digest }: AskedBlob, step: BlobStep): BlobSource => {
+    const { place } = pull;
+    if (step.type === 'registry') return registrySource(registries, place, kind, digest);
+    const { registry, repository, credentials } = place;
+    const from = { registry, repository, kind, credentials };
+    return {
+      name: `peer ${step.peer}`,
+      isFetcher: step.mayFetch,
+      open: async (offset) => {
+        const question = { digest, offset, ...(step.mayFetch && { from }) };
+        const given = await askForBlob(mesh, step.peer, question, clock);
+        if (given.ok && !step.mayFetch) pull.giver = step.peer;
+        return given;
+      },
+    };
+  };
+  const find = (pull: Pull, asked: AskedBlob): Promise<Result<OpenBlob>> => {
+    const { giver, isRegistryAway } = pull;
+    const others = pull.holders.filter((peer) => peer !== giver);
+    const holders = giver === undefined ? others : [giver, ...others];
+    const around = { self: mesh.self, peers: options.peers(), holders };
+    const order = blobOrder({ ...around, isRegistryAway, digest: asked.digest });
+    const sources = order.map((step) => sourceOf(pull, asked, step));
+    return arrivals.follow(asked.digest, sources, asked.offset);
+  };
+
+  const openHere = async (digest: string, offset: number): Promise<Result<OpenBlob>> => {
+    const here = await content.open(digest, offset);
+    return here.ok ? here : kept.open(digest, offset);
+  };
+
+  const answer = async (request: DoorRequest): Promise<DoorAnswer> => {
+    const pull = pulls.get(passwordOf(request));
+    // Other programs of this machine must not read private images here.
+    if (pull === undefined) {
+      return { status: 401, headers: { 'www-authenticate': 'Basic realm="skein"' } };
+    }
+    const asked = askedBlob(request);
+    if (asked === undefined) return { status: request.url === '/v2/' ? 200 : 404, headers: {} };
+    if (pull.damaged.has(asked.digest)) return { status: 503, headers: {} };
+    const here = await openHere(asked.digest, asked.offset);
+    const found = here.ok ? here : await find(pull, asked);
+    if (!found.ok) return { status: 404, headers: {} };
+    return asked.kind === 'manifests'
+      ? manifestAnswer(asked, found.value)
+      : blobAnswer(asked, found.value, () => pull.damaged.add(asked.digest));
+  };
+
+  const give = async (
+    peer: string,
+    { digest, offset, from }: BlobQuestion,
+  ): Promise<Result<OpenBlob>> => {
+    const here = await openHere(digest, offset);
+    if (here.ok) return here;
+    const arriving = arrivals.find(digest);
+    if (arriving?.phase() === 'whole') return arriving.open(offset);
+    if (from === undefined || arriving?.asksFetcher() === true) return here;
+    if (!(await usesSoon(peer, from))) {
+      const why = `no pod there uses ${from.registry}/${from.repository}`;
+      return failed(new SkeinError('forbidden', why));
+    }
+    const place = { ...from, mirrors: options.mirrors(from.registry) };
+    const source = registrySource(registries, place, from.kind, digest);
+    return arrivals.follow(digest, [source], offset);
+  };
+
+  /** This peer may hear of a new pod a moment after the one that runs it. */
+  const usesSoon = async (peer: string, image: NonNullable<BlobQuestion['from']>) => {
+    const untilMs = clock.monotonicMs() + HEARD_LIMIT_MS;
+    while (!options.isUsedBy(peer, image.registry, image.repository)) {
+      if (clock.monotonicMs() > untilMs) return false;
+      await wait(clock, LOOK_AGAIN_MS);
+    }
+    return true;
+  };
+
+  const door = await options.openDoor(answer);
+  const stopGiving = mesh.handleStream(BLOB_PROTOCOL, (peer, header, stream) => {
+    void giveBlob(stream, header, (asked) => give(peer, asked), clock);
+  });
+  return {
+    open: (wish) => {
+      const password = randomHex(random, PASSWORD_BYTES);
+      // In one order for all, the first would have to serve the whole zone.
+      const holders = shuffled(random, options.holders(wish.digest));
+      const pull: Pull = { ...wish, holders, damaged: new Set() };
+      pulls.set(password, pull);
+      const { registry, repository } = wish.place;
+      return {
+        name: `${door.address}/${doorName(registry, repository)}@${wish.digest}`,
+        credentials: { username: 'skein', password, server: `http://${door.address}` },
+        close: () => {
+          pulls.delete(password);
+          return [...pull.damaged];
+        },
+      };
+    },
+    close: () => {
+      stopGiving();
+      door.close();
+      arrivals.close();
+    },
+  };
+}
+
+const registrySource = (
+  registries: Registries,
+  place: RegistryPlace,
+  kind: AskedBlob['kind'],
+  digest: string,
+): BlobSource => ({
+  name: place.registry,
+  isFetcher: false,
+  open: (offset) => registries.open(place, kind, digest, offset),
+});
+
+async function manifestAnswer({ digest }: AskedBlob, blob: OpenBlob): Promise<DoorAnswer> {
+  if (blob.sizeBytes > MANIFEST_LIMIT_BYTES) return { status: 413, headers: {} };
+  const text = await readManifest(blob.bytes);
+  const headers = {
+    'content-type': manifestType(text.toString()),
+    'content-length': String(text.length),
+    'docker-content-digest': digest,
+  };
+  return { status: 200, headers, bytes: onePiece(text) };
+}
+
+function blobAnswer(
+  { digest, offset }: AskedBlob,
+  { sizeBytes, bytes }: OpenBlob,
+  damaged: () => void,
+): DoorAnswer {
+  const range = `bytes ${offset}-${sizeBytes - 1}/${sizeBytes}`;
+  const headers = {
+    'content-type': 'application/octet-stream',
+    'content-length': String(sizeBytes - offset),
+    'docker-content-digest': digest,
+    ...(offset > 0 && { 'content-range': range }),
+  };
+  return { status: offset > 0 ? 206 : 200, headers, bytes: watched(bytes, damaged) };
+}
+
+/** The engine keeps what it has got, so it must be told when that was wrong. */
+async function* watched(
+  bytes: AsyncIterable<Uint8Array>,
+  damaged: () => void,
+): AsyncGenerator<Uint8Array> {
+  try {
+    yield* bytes;
+  } catch (error) {
+    if (asSkeinError(error).code === 'corrupt') damaged();
+    throw error;
+  }
+}

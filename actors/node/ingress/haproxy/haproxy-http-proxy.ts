@@ -1,0 +1,251 @@
+// HAProxy as this machine's HTTP proxy: its files, its start, and each change while it runs.
+//
+//   site --updateOf--> commands -----------------------------------> files for the next start
+//                 └--> files --checked--> started, or loaded anew by the process that keeps the others
+
+import {
+  chmod,
+  chown,
+  mkdir,
+  readdir,
+  readFile,
+  rename,
+  rm,
+  rmdir,
+  writeFile,
+} from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import type { Clock, Result } from '../../../../runtime/index.ts';
+import { wait } from '../../../../runtime/index.ts';
+import type { HttpProxy } from '../http-proxy.ts';
+import { ADMIN_SOCKET, CONFIGURATION, filesOf, OWN_CERTIFICATE } from '../proxy-files.ts';
+import type { ProxyPlace } from '../proxy-files.ts';
+import { findRejected, newParts } from '../proxy-probe.ts';
+import type { Probe } from '../proxy-probe.ts';
+import type { ProxySite } from '../proxy-site.ts';
+import { updateOf } from '../proxy-update.ts';
+import type { LoadedSite } from '../proxy-update.ts';
+import { checkPlaces } from './free-ports.ts';
+import { check, findProgram, isAlive, ownUser, start, stopOrphan } from './haproxy-program.ts';
+import { command, masterAt, watchEnd } from './proxy-console.ts';
+import type { ProxyMaster } from './proxy-console.ts';
+
+const MASTER_SOCKET = 'master.sock';
+const PID_FILE = 'haproxy.pid';
+/** What the running proxy has, for a peer that starts later. */
+const RUNNING = 'running.json';
+const NEXT = 'next.cfg';
+const PROBE = 'probe.cfg';
+
+/** How long a proxy may take to load its configuration, and how often it is asked. */
+const LOAD_LIMIT_MS = 15_000;
+const LOOK_MS = 20;
+
+export interface HaproxyOptions extends Pick<ProxyPlace, 'directory' | 'ports'> {
+  /** The addresses to listen on, as they are now. */
+  readonly addresses: () => readonly string[];
+  /** Makes the certificate for hosts that have none: chain and key, PEM. */
+  readonly makeCertificate: () => Promise<string>;
+  /** Where the peer itself listens. */
+  readonly ownPorts?: readonly number[];
+  readonly clock: Clock;
+}
+
+interface Running {
+  readonly place: ProxyPlace;
+  readonly site: LoadedSite;
+}
+
+export function createHaproxy(options: HaproxyOptions): HttpProxy {
+  const { directory, clock } = options;
+  const at = (name: string): string => join(directory, name);
+  let known: Running | undefined;
+  let written: ReadonlyMap<string, string> = new Map();
+  /** Of the process that keeps the others, when it answered last. */
+  let lastPid: number | undefined;
+
+  const listeners = new Set<() => void>();
+  let stopWatching: (() => void) | undefined;
+  const ignoreEnd = (): void => {
+    stopWatching?.();
+    stopWatching = undefined;
+  };
+  const watch = (): void => {
+    if (listeners.size === 0 || known === undefined) return;
+    stopWatching ??= watchEnd(at(MASTER_SOCKET), () => {
+      stopWatching = undefined;
+      // After each load the process starts itself anew, which ends its connections.
+      if (isAlive(directory, PID_FILE, lastPid)) clock.setTimer(LOOK_MS, watch);
+      else listeners.forEach((ended) => ended());
+    });
+  };
+
+  /** Only root and this peer may read them, because keys are among them. */
+  const put = async (name: string, text: string): Promise<void> => {
+    await writeFile(at(`${name}.part`), text, { mode: 0o600 });
+    await rename(at(`${name}.part`), at(name));
+  };
+
+  const prepare = async (): Promise<void> => {
+    await mkdir(directory, { recursive: true, mode: 0o700 });
+    const user = ownUser();
+    if (user !== undefined) {
+      // The processes that see requests have sockets among themselves here. They cannot read the files.
+      await chown(directory, 0, user.group);
+      await chmod(directory, 0o710);
+    }
+    await readFile(at(OWN_CERTIFICATE)).catch(async () =>
+      put(OWN_CERTIFICATE, await options.makeCertificate()),
+    );
+    known ??= await readFile(at(RUNNING), 'utf8').then(
+      (text) => JSON.parse(text) as Running,
+      () => undefined,
+    );
+  };
+
+  /** While it loads a configuration, it lives and does not answer. */
+  const findMaster = async (): Promise<ProxyMaster | undefined> => {
+    const endMs = clock.monotonicMs() + LOAD_LIMIT_MS;
+    for (;;) {
+      const master = await masterAt(at(MASTER_SOCKET));
+      lastPid = master?.pid ?? lastPid;
+      const isOver = clock.monotonicMs() > endMs;
+      if (master !== undefined || isOver || !isAlive(directory, PID_FILE, lastPid)) return master;
+      await wait(clock, LOOK_MS);
+    }
+  };
+
+  /** Whether a proxy takes what was written for it. */
+  const checkNext = async (
+    program: string,
+    site: LoadedSite,
+    isRunning: boolean,
+  ): Promise<Result<void>> => {
+    const running = isRunning ? await readFile(at(CONFIGURATION), 'utf8').catch(() => '') : '';
+    const places = await checkPlaces(await readFile(at(NEXT), 'utf8'), running, options.ownPorts);
+    if (!places.ok) return places;
+    const faults = await check(program, directory, NEXT);
+    if (faults === undefined) return ok(undefined);
+    const probe: Probe = async (text) => {
+      await put(PROBE, text);
+      return (await check(program, directory, PROBE))?.lines;
+    };
+    let rejected: readonly string[] = [];
+    for (const parts of newParts(site, known?.site)) {
+      if (rejected.length === 0) rejected = await findRejected(parts, probe);
+    }
+    const details = rejected.length === 0 ? {} : { refused: rejected.join('\n') };
+    const message = `the proxy refuses its configuration: ${faults.why}`;
+    return failed(new SkeinError('invalid', message, details));
+  };
+
+  const load = async (program: string, isRunning: boolean): Promise<Result<void>> => {
+    await rename(at(NEXT), at(CONFIGURATION));
+    if (isRunning) return reload();
+    const master = `unix@${MASTER_SOCKET},mode,600`;
+    const words = ['-W', '-D', '-f', CONFIGURATION, '-p', PID_FILE, '-S', master];
+    return start(program, directory, words);
+  };
+
+  /** The new processes take over the sockets, and the old ones end with their last connection. */
+  const reload = async (): Promise<Result<void>> => {
+    const before = await findMaster();
+    if (before === undefined) return failed(new SkeinError('unavailable', 'the proxy has ended'));
+    process.kill(before.pid, 'SIGUSR2');
+    const endMs = clock.monotonicMs() + LOAD_LIMIT_MS;
+    while (clock.monotonicMs() < endMs) {
+      await wait(clock, LOOK_MS);
+      const now = await findMaster();
+      if (now === undefined || now.failures > before.failures) break;
+      if (now.reloads > before.reloads) return ok(undefined);
+    }
+    return failed(new SkeinError('unavailable', 'the proxy does not take its new configuration'));
+  };
+
+  /** Keys of certificates that are no longer shown do not stay. */
+  const removeOld = async (files: ReadonlyMap<string, string>): Promise<void> => {
+    const pems = (await readdir(directory)).filter((name) => /\.pem(\.part)?$/.test(name));
+    const old = pems.filter((name) => name !== OWN_CERTIFICATE && !files.has(name));
+    await Promise.all(old.map((name) => rm(at(name), { force: true })));
+  };
+
+  const serve = async (site: ProxySite): Promise<Result<void>> => {
+    const program = findProgram();
+    if (program === undefined) {
+      return failed(new SkeinError('not-found', 'there is no haproxy here: install that package'));
+    }
+    await prepare();
+    const addresses = options.addresses();
+    const place = { directory, addresses, ports: options.ports, user: ownUser() };
+    const isRunning = (await findMaster()) !== undefined;
+    if (!isRunning) await stopOrphan(directory);
+    const isSame = isRunning && JSON.stringify(known?.place) === JSON.stringify(place);
+    const told = updateOf(isSame ? known?.site : undefined, site);
+    if (told.commands?.length === 0) return ok(undefined);
+    // If this peer ends before it is done, the next one loads everything.
+    await rm(at(RUNNING), { force: true });
+    const done = told.commands && (await command(at(ADMIN_SOCKET), told.commands));
+    const { next } = done?.ok === true ? told : updateOf(undefined, site);
+    const files = filesOf(next, place);
+    // Most files are certificates, and few of them change.
+    const same = written;
+    written = new Map();
+    for (const [name, text] of files) {
+      if (name === CONFIGURATION) await put(done?.ok === true ? name : NEXT, text);
+      else if (!isRunning || same.get(name) !== text) await put(name, text);
+    }
+    written = files;
+    if (done?.ok !== true) {
+      // Commands may have worked in part. Otherwise it still runs what it ran.
+      if (done !== undefined) known = undefined;
+      const checked = await checkNext(program, next, isRunning);
+      if (!checked.ok) return checked;
+      known = undefined;
+      const loaded = await load(program, isRunning);
+      if (!loaded.ok) return loaded;
+      await removeOld(files);
+    }
+    known = { place, site: next };
+    await put(RUNNING, JSON.stringify(known));
+    return ok(undefined);
+  };
+
+  /** One thing at a time: what ends it must not overtake what starts it. */
+  let last: Promise<unknown> = Promise.resolve();
+  const inTurn = (work: () => Promise<Result<void>>): Promise<Result<void>> => {
+    const done = last
+      .then(work)
+      .catch((error: unknown): Result<void> => failed(asSkeinError(error)));
+    last = done;
+    return done;
+  };
+
+  return {
+    serve: (site) =>
+      inTurn(async () => {
+        const served = await serve(site);
+        if (served.ok) watch();
+        return served;
+      }),
+    onEnd: (ended) => {
+      listeners.add(ended);
+      return () => {
+        listeners.delete(ended);
+        if (listeners.size === 0) ignoreEnd();
+      };
+    },
+    end: () =>
+      inTurn(async () => {
+        ignoreEnd();
+        const master = await findMaster();
+        known = undefined;
+        lastPid = undefined;
+        if (master !== undefined) process.kill(master.pid, 'SIGUSR1');
+        await rm(directory, { recursive: true, force: true });
+        // It was made for this alone, unless something else of the peer is in it.
+        await rmdir(dirname(directory)).catch(() => undefined);
+        return ok(undefined);
+      }),
+  };
+}

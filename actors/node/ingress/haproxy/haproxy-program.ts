@@ -1,0 +1,143 @@
+// The program HAProxy of this machine: where it is, what it says of a configuration, and how it is started.
+
+import { spawn } from 'node:child_process';
+import { existsSync, readFileSync, readlinkSync, realpathSync } from 'node:fs';
+import { readdir, readlink } from 'node:fs/promises';
+import { join } from 'node:path';
+import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import type { Result } from '../../../../runtime/index.ts';
+import type { ProxyUser } from '../proxy-files.ts';
+import { spawnUnprotected } from '../../../objects/containers/processes/peer-protection.ts';
+
+/** Services of the system often have a short PATH. */
+const MORE_PLACES = ['/usr/sbin', '/usr/local/sbin', '/usr/local/bin', '/opt/homebrew/bin'];
+
+export function findProgram(): string | undefined {
+  const places = [...(process.env['PATH'] ?? '').split(':'), ...MORE_PLACES];
+  return places.map((place) => join(place, 'haproxy')).find((path) => existsSync(path));
+}
+
+/** The package makes this user. */
+const USERS = ['haproxy', 'nobody'];
+
+/** Whom the processes that see requests belong to. Only root can give them to somebody else. */
+export function ownUser(): ProxyUser | undefined {
+  if (process.getuid?.() !== 0) return undefined;
+  const known = readFileSync('/etc/passwd', 'latin1');
+  return USERS.flatMap((name) => {
+    const group = new RegExp(`^${name}:[^:]*:\\d+:(\\d+):`, 'm').exec(known)?.[1];
+    return group === undefined ? [] : [{ name, group: Number(group) }];
+  })[0];
+}
+
+/** 0 if the file is empty or not there. */
+function pidIn(path: string): number {
+  try {
+    return Number(readFileSync(path, 'latin1'));
+  } catch {
+    return 0;
+  }
+}
+
+/**
+ * Whether the process that this file names lives, and works in this directory: numbers are given out again. With each
+ * load the proxy writes the file anew, and meanwhile `lastPid` counts.
+ */
+export function isAlive(directory: string, pidFile: string, lastPid = 0): boolean {
+  const pid = pidIn(join(directory, pidFile)) || lastPid;
+  // By 0 a process means itself.
+  if (pid === 0) return false;
+  try {
+    process.kill(pid, 0);
+    const place = `/proc/${pid}/cwd`;
+    return !existsSync(place) || readlinkSync(place) === realpathSync(directory);
+  } catch {
+    return false;
+  }
+}
+
+/**
+ * Stops a proxy whose directory was deleted, as release 0.2.0 did whenever its peer restarted. Such a proxy holds the
+ * ports and takes no commands. Its open connections may finish.
+ */
+export async function stopOrphan(directory: string): Promise<void> {
+  const pids = await readdir('/proc').catch(() => []);
+  for (const pid of pids.filter((name) => /^\d+$/.test(name))) {
+    try {
+      if ((await readlink(`/proc/${pid}/cwd`)) !== `${directory} (deleted)`) continue;
+      if (readFileSync(`/proc/${pid}/comm`, 'latin1') === 'haproxy\n')
+        process.kill(Number(pid), 'SIGUSR1');
+    } catch {
+      // It has ended, or belongs to another user.
+    }
+  }
+}
+
+export interface ConfigurationFaults {
+  readonly why: string;
+  /** The numbers of the lines that its alerts name. */
+  readonly lines: readonly number[];
+}
+
+/** Reads a configuration without using it. Undefined if it is valid. */
+export async function check(
+  program: string,
+  directory: string,
+  name: string,
+): Promise<ConfigurationFaults | undefined> {
+  const { code, said } = await run(program, directory, ['-c', '-f', name]);
+  if (code === 0) return undefined;
+  // Only the first place in an alert counts: the rest may quote a user. The line at which it gives up has no fault.
+  const place = new RegExp(String.raw`^\[ALERT\].*?${name.replace('.', '[.]')}:(\d+)(.*)`, 'gm');
+  const alerts = [...said.matchAll(place)].filter(
+    ([, , rest]) => !/^\W*too many fatal/.test(rest!),
+  );
+  return { why: alertIn(said), lines: alerts.map(([, line]) => Number(line)) };
+}
+
+/** Resolves when it answers requests. Errors: conflict, forbidden, unavailable. */
+export async function start(
+  program: string,
+  directory: string,
+  words: readonly string[],
+): Promise<Result<void>> {
+  const { code, said } = await run(program, directory, words);
+  if (code === 0) return ok(undefined);
+  const why = alertIn(said);
+  const place = /\[([^[\]]*:\d+)\]$/.exec(why)?.[1] ?? 'a port';
+  if (/in use/i.test(why)) {
+    return failed(new SkeinError('conflict', `another program listens on ${place}`));
+  }
+  if (/permission|denied/i.test(why)) {
+    return failed(new SkeinError('forbidden', `only root may listen on ${place}`));
+  }
+  return failed(new SkeinError('unavailable', `the proxy does not start: ${why}`));
+}
+
+/** The first complaint, without what stands before each. */
+function alertIn(said: string): string {
+  const alerts = said.split('\n').filter((line) => line.includes('[ALERT]'));
+  return (alerts[0] ?? said.trim()).replace(/^\[ALERT\]\s*\(\d+\)\s*:\s*/, '').slice(0, 500);
+}
+
+/** The program that is started goes on in the background, so only the end of the first process is awaited. */
+function run(
+  program: string,
+  directory: string,
+  words: readonly string[],
+): Promise<{ readonly code: number; readonly said: string }> {
+  return new Promise((settle) => {
+    const child = spawnUnprotected(() =>
+      spawn(program, words, {
+        cwd: directory,
+        detached: true,
+        stdio: ['ignore', 'ignore', 'pipe'],
+        env: { PATH: process.env['PATH'] },
+      }),
+    );
+    let said = '';
+    child.stderr?.setEncoding('utf8').on('data', (chunk: string) => (said += chunk));
+    child.on('error', ({ message }) => settle({ code: 1, said: message }));
+    child.on('close', (code) => settle({ code: code ?? 1, said }));
+  });
+}

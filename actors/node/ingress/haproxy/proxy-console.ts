@@ -1,0 +1,90 @@
+// Talks to a running HAProxy by its sockets: commands in, answers out.
+
+import { connect } from 'node:net';
+import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import type { Result } from '../../../../runtime/index.ts';
+import type { ProxyCommand } from '../proxy-update.ts';
+
+/** A proxy that is silent for so long is stuck. */
+const SILENCE_MS = 5_000;
+const PROMPT = /(?:^|\n)> $/;
+
+/** Sends commands one after the other. Errors: unavailable, and conflict when an answer is not the expected one. */
+export function command(path: string, commands: readonly ProxyCommand[]): Promise<Result<void>> {
+  return new Promise((settle) => {
+    const socket = connect(path);
+    const waiting = [...commands];
+    let asked: ProxyCommand | undefined = { text: 'prompt', answer: /^/ };
+    let answer = '';
+    const end = (result: Result<void>): void => {
+      socket.destroy();
+      settle(result);
+    };
+    const ask = ({ text }: ProxyCommand): void => void socket.write(`${text}\n`);
+    socket.setEncoding('utf8');
+    socket.setTimeout(SILENCE_MS, () =>
+      end(failed(new SkeinError('unavailable', 'the proxy does not answer'))),
+    );
+    socket.on('error', (error) => end(failed(asSkeinError(error))));
+    socket.on('close', () => end(failed(new SkeinError('unavailable', 'the proxy hung up'))));
+    socket.on('connect', () => ask(asked!));
+    socket.on('data', (chunk: string) => {
+      answer += chunk;
+      if (!PROMPT.test(answer)) return;
+      // While it takes a text, it asks for each line with a plus.
+      const words = answer
+        .replace(PROMPT, '')
+        .replace(/^(\+ )+/, '')
+        .trim();
+      answer = '';
+      if (asked !== undefined && !asked.answer.test(words)) {
+        const what = asked.text.split('\n', 1)[0]!;
+        end(failed(new SkeinError('conflict', `the proxy answers \`${what}\` with: ${words}`)));
+        return;
+      }
+      asked = waiting.shift();
+      if (asked === undefined) end(ok(undefined));
+      else ask(asked);
+    });
+  });
+}
+
+/** Sends one command, and resolves with all that is said until the proxy hangs up; undefined when nobody listens. */
+export function say(path: string, text: string): Promise<string | undefined> {
+  return new Promise((settle) => {
+    // It hangs up once there is nothing more to hear.
+    const socket = connect(path, () => void socket.end(`${text}\n`));
+    let answer = '';
+    socket.setEncoding('utf8');
+    socket.setTimeout(SILENCE_MS, () => socket.destroy());
+    socket.on('data', (chunk: string) => (answer += chunk));
+    socket.on('error', () => settle(undefined));
+    socket.on('close', () => settle(answer));
+  });
+}
+
+/** Calls once when whoever listens there has ended. Returns a function that stops it. */
+export function watchEnd(path: string, ended: () => void): () => void {
+  const socket = connect(path);
+  socket.on('error', () => undefined);
+  socket.on('close', ended);
+  // What it says is of no interest, and the end is seen only by those who read.
+  socket.resume().unref();
+  return () => void socket.off('close', ended).destroy();
+}
+
+/** The process that keeps the others, and how often it loaded its configuration. */
+export interface ProxyMaster {
+  readonly pid: number;
+  readonly reloads: number;
+  /** How many configurations in a row were not taken: the one before goes on. */
+  readonly failures: number;
+}
+
+export async function masterAt(path: string): Promise<ProxyMaster | undefined> {
+  const answer = await say(path, 'show proc');
+  const found = /^(\d+)\s+master\s+(\d+)(?:\s+\[failed: (\d+)\])?/m.exec(answer ?? '');
+  if (found === null) return undefined;
+  const [, pid, reloads, failures = '0'] = found;
+  return { pid: Number(pid), reloads: Number(reloads), failures: Number(failures) };
+}

@@ -1,0 +1,354 @@
+// The actor that tells this machine's HTTP proxy what Ingresses want, and its Node how that goes.
+//
+//   Ingress, class, Service, Secret --> routes --+
+//   slice, member, way to a pod -----> servers --+--> site --> proxy --done--> standing; what is refused is left out
+
+import type { Mesh } from '../../../mesh/index.ts';
+import { unreachable } from '../../../runtime/index.ts';
+import type { Actor, Context, Result, SkeinError } from '../../../runtime/index.ts';
+import { CHALLENGES_SECRET, challengeAnswers } from '../../objects/ingress/acme-challenges.ts';
+import { readClaimRecords } from '../../objects/ingress/claims.ts';
+import { formatRejections } from '../../objects/ingress/rejections.ts';
+import type { Rejection } from '../../objects/ingress/rejections.ts';
+import { watchRouteInputs } from '../../objects/ingress/route-watch.ts';
+import type { ClaimStore } from '../../objects/ingress/route-watch.ts';
+import { httpRoutes } from '../../objects/ingress/route-table.ts';
+import type { HttpBackend, HttpRoutes } from '../../objects/ingress/http-routes.ts';
+import { standingWithout } from '../../objects/ingress/ingress-readiness.ts';
+import type { IngressStanding } from '../../objects/ingress/ingress-readiness.ts';
+import type { Stored } from '../../kinds/kinds.ts';
+import { addressesOfNode } from '../../objects/routing/machine-ports.ts';
+import type { ObjectView } from '../../objects/objects.ts';
+import { servicesOfChange } from '../../objects/routing/service-slices.ts';
+import { changesStanding, createKeptOutlook, standingOf } from '../routing/endpoint-health.ts';
+import type { KeptOutlook } from '../routing/endpoint-health.ts';
+import type { PodWays } from '../routing/pod-network/pod-paths.ts';
+import type { HttpProxy } from './http-proxy.ts';
+import { serversOf } from './proxy-servers.ts';
+import type { ServerPlaces } from './proxy-servers.ts';
+import { doorMark, doorOf, siteOf } from './proxy-site.ts';
+import type { ProxyServer } from './proxy-site.ts';
+
+/** Changes within this time are handled together. */
+const SETTLE_MS = 50;
+/** What did not work is tried again after this time. */
+const RETRY_MS = 10_000;
+/** A proxy that runs and takes nothing new goes on with what it has: so often it is asked again soon. */
+const SOON_LIMIT = 5;
+const SOON_MS = 1_000;
+/** The addresses of this machine may change, which nobody tells. */
+const LOOK_MS = 60_000;
+
+export interface IngressOptions extends Pick<ServerPlaces, 'frontOf'> {
+  readonly nodeName: string;
+  readonly view: ObjectView;
+  readonly store: ClaimStore;
+  readonly mesh: Pick<Mesh, 'member' | 'memberNamed' | 'onMember'>;
+  readonly ways?: PodWays | undefined;
+  readonly proxy: HttpProxy;
+  /** Undefined where there is nothing to answer. */
+  readonly report: (standing: IngressStanding | undefined) => void;
+}
+
+export type IngressMessage =
+  | { readonly type: 'changed' }
+  | { readonly type: 'settled' }
+  | { readonly type: 'look' }
+  | { readonly type: 'ended' }
+  | { readonly type: 'served'; readonly outcome: Result<void> };
+
+interface IngressState extends IngressOptions {
+  readonly outlook: KeptOutlook;
+  readonly news: News;
+  /** By NAMESPACE/NAME of a Service, then by its port. */
+  readonly servers: Map<string, Map<number, readonly ProxyServer[]>>;
+  /** The marks of what the proxy did not accept, while some object still asks for it. */
+  refused: Set<string>;
+  rejections: readonly Rejection[];
+  /** Ports that other programs have, with the reason for each. */
+  readonly taken: Map<number, string>;
+  /** Why the proxy last refused something. A port is tried again and again, and logged once. */
+  logged: string;
+  readonly stops: readonly (() => void)[];
+  routes: HttpRoutes | undefined;
+  isSettling: boolean;
+  isServing: boolean;
+  /** Something changed while the proxy was told what there was before. */
+  isStale: boolean;
+  /** What was reported last. */
+  told: string;
+  /** It did when it was last asked, and has not ended since. */
+  isAnswering: boolean;
+  /** Whether the proxy may run; an earlier life of this peer may have left one. */
+  mayRun: boolean;
+  /** How often in a row it did not take what is new. */
+  failures: number;
+  /** When it ended by itself, by the monotonic clock. */
+  endedAtMs: number;
+}
+
+/** Names the failure domain of a Node. */
+const ZONE_LABEL = 'topology.kubernetes.io/zone';
+
+interface News {
+  ofRoutes: boolean;
+  ofMembers: boolean;
+  /** NAMESPACE/NAME. */
+  readonly services: Set<string>;
+}
+
+type Ctx = Context<IngressMessage>;
+
+export const ingressActor: Actor<IngressMessage, IngressState, IngressOptions> = {
+  start: (options, ctx) => {
+    const news: News = { ofRoutes: true, ofMembers: false, services: new Set() };
+    const noted = (): void => ctx.self.tell({ type: 'changed' });
+    const state: IngressState = {
+      ...options,
+      news,
+      outlook: createKeptOutlook(
+        { node: options.nodeName },
+        (node) => standingOf(options, node),
+        () => options.view.get('Node', '', options.nodeName)?.metadata?.labels?.[ZONE_LABEL],
+      ),
+      servers: new Map(),
+      refused: new Set(),
+      taken: new Map(),
+      rejections: [],
+      logged: '',
+      stops: [
+        ...follow(options, news, noted),
+        options.proxy.onEnd(() => ctx.self.tell({ type: 'ended' })),
+      ],
+      routes: undefined,
+      isSettling: false,
+      isServing: false,
+      isStale: false,
+      told: '',
+      isAnswering: false,
+      mayRun: true,
+      failures: 0,
+      endedAtMs: -Infinity,
+    };
+    noted();
+    return state;
+  },
+  receive: (state, message, ctx) => {
+    switch (message.type) {
+      case 'changed':
+        if (!state.isSettling) ctx.after('settled', SETTLE_MS, { type: 'settled' });
+        state.isSettling = true;
+        break;
+      case 'settled':
+        state.isSettling = false;
+        look(state, ctx);
+        break;
+      case 'look':
+        // Another program may have left its port since.
+        for (const port of state.taken.keys()) state.refused.delete(doorMark(port));
+        state.taken.clear();
+        look(state, ctx);
+        break;
+      case 'ended':
+        ended(state, ctx);
+        break;
+      case 'served':
+        state.isServing = false;
+        served(state, message.outcome, ctx);
+        if (state.isStale) look(state, ctx);
+        break;
+      default:
+        unreachable(message);
+    }
+    return state;
+  },
+  // The proxy goes on.
+  stopped: ({ stops }) => stops.forEach((stop) => stop()),
+};
+
+function follow(
+  { nodeName, view, store, mesh, ways }: IngressOptions,
+  news: News,
+  noted: () => void,
+): readonly (() => void)[] {
+  const ofRoutes = (): void => {
+    news.ofRoutes = true;
+    noted();
+  };
+  const ofMembers = (): void => {
+    news.ofMembers = true;
+    noted();
+  };
+  return [
+    view.watch(['Node'], (change) => {
+      if (change.key.name !== nodeName) return;
+      const [next, old] = [change.object, change.previous].map((one) =>
+        addressesOfNode(one as Stored<'Node'>).join(),
+      );
+      if (next !== old) ofRoutes();
+    }),
+    watchRouteInputs(store, view, ofRoutes),
+    view.watch(['Service', 'EndpointSlice'], (change) => {
+      servicesOfChange(change).forEach((service) => news.services.add(service));
+      noted();
+    }),
+    view.watch(['Secret'], ({ key }) => {
+      if (key.name === CHALLENGES_SECRET) noted();
+    }),
+    mesh.onMember((event) => {
+      if (changesStanding(event)) ofMembers();
+    }),
+    ...(ways === undefined ? [] : [ways.onChange(ofMembers)]),
+  ];
+}
+
+/** One that ends soon after its start would otherwise be started without a pause, and fill the log. */
+function ended(state: IngressState, ctx: Ctx): void {
+  const nowMs = ctx.clock.monotonicMs();
+  const isAgain = nowMs - state.endedAtMs < LOOK_MS;
+  state.endedAtMs = nowMs;
+  state.isAnswering = false;
+  if (isAgain) return ctx.after('restart', RETRY_MS, { type: 'look' });
+  if (state.mayRun) ctx.log.warn('the proxy has ended, and is started again');
+  look(state, ctx);
+}
+
+function look(state: IngressState, ctx: Ctx): void {
+  if (state.isServing) state.isStale = true;
+  else serve(state, ctx);
+}
+
+function serve(state: IngressState, ctx: Ctx): void {
+  const { view, news, outlook, servers, proxy, refused } = state;
+  if (news.ofRoutes || state.routes === undefined) {
+    state.routes = httpRoutes(view, state.nodeName, readClaimRecords(state.store.view));
+  }
+  if (news.ofMembers) outlook.renew();
+  if (news.ofMembers || news.ofRoutes) servers.clear();
+  for (const service of news.services) servers.delete(service);
+  Object.assign(news, { ofRoutes: false, ofMembers: false });
+  news.services.clear();
+  state.isStale = false;
+  if (state.routes.doors.length === 0) return rest(state, ctx);
+  const answers = challengeAnswers(view);
+  const rejections: Rejection[] = [];
+  state.refused = new Set([...state.taken.keys()].map(doorMark));
+  const serversFor = (backend: HttpBackend): readonly ProxyServer[] => known(state, backend);
+  const site = siteOf(state.routes, serversFor, answers, refused, (mark, rejection) => {
+    state.refused.add(mark);
+    rejections.push(rejection);
+  });
+  state.rejections = rejections;
+  state.isServing = true;
+  state.mayRun = true;
+  ctx.run(
+    () => proxy.serve(site),
+    (outcome) => ({ type: 'served', outcome }),
+  );
+}
+
+function known(state: IngressState, backend: HttpBackend): readonly ProxyServer[] {
+  const { servers, ways } = state;
+  const key = `${backend.namespace}/${backend.service}`;
+  const ofService = servers.get(key) ?? new Map<number, readonly ProxyServer[]>();
+  servers.set(key, ofService);
+  const isDirect = (node: string, address: string): boolean =>
+    ways?.isDirect(node, address) === true;
+  const found = ofService.get(backend.port) ?? serversOf(backend, { ...state, isDirect });
+  ofService.set(backend.port, found);
+  return found;
+}
+
+/** Nobody wants anything: the proxy ends, and leaves its ports to others. */
+function rest(state: IngressState, ctx: Ctx): void {
+  if (!state.mayRun) return;
+  state.mayRun = false;
+  state.isServing = true;
+  ctx.run(
+    () => state.proxy.end(),
+    (outcome) => ({ type: 'served', outcome }),
+  );
+}
+
+function served(state: IngressState, outcome: Result<void>, ctx: Ctx): void {
+  if (outcome.ok) {
+    state.failures = 0;
+    tell(state, state.mayRun ? standingNow(state) : undefined);
+    if (state.mayRun) ctx.after('look', LOOK_MS, { type: 'look' });
+    return;
+  }
+  const { error } = outcome;
+  const { refused } = error.details;
+  const marks = typeof refused === 'string' ? refused.split('\n') : [];
+  for (const port of marks.flatMap((mark) => doorOf(mark) ?? [])) {
+    state.taken.set(port, error.message);
+  }
+  if (marks.some((mark) => !state.refused.has(mark))) {
+    // All others are served without them.
+    for (const mark of marks) state.refused.add(mark);
+    if (state.logged !== error.message) {
+      ctx.log.warn('the proxy goes on without what it refuses', { why: error.message });
+    }
+    state.logged = error.message;
+    state.isStale = true;
+    return;
+  }
+  state.failures += 1;
+  if (error.code === 'unavailable' && state.isAnswering && state.failures < SOON_LIMIT) {
+    ctx.after('look', SOON_MS, { type: 'look' });
+    return;
+  }
+  if (error.code === 'invalid' && state.isAnswering) {
+    // Nobody else would answer better: the proxies of all machines are told the same, and refuse it.
+    if (tell(state, standingWithOld(error))) {
+      ctx.log.warn('the proxy goes on with what it had', { why: error.message });
+    }
+    ctx.after('look', RETRY_MS, { type: 'look' });
+    return;
+  }
+  if (tell(state, standingAfter(error))) {
+    ctx.log.warn('this machine does not answer for Ingresses', { why: error.message });
+  }
+  ctx.after('look', RETRY_MS, { type: 'look' });
+}
+
+/** Whether it is news. */
+function tell(state: IngressState, standing: IngressStanding | undefined): boolean {
+  state.isAnswering = standing?.isReady === true;
+  const text = JSON.stringify(standing) ?? 'none';
+  if (text === state.told) return false;
+  state.told = text;
+  state.report(standing);
+  return true;
+}
+
+const ANSWERS: IngressStanding = {
+  isReady: true,
+  reason: 'Answers',
+  message: 'this machine answers for Ingresses',
+};
+
+function standingNow({ taken, rejections, view, nodeName }: IngressState): IngressStanding {
+  const standing = taken.size === 0 ? ANSWERS : standingWithout(taken);
+  if (rejections.length === 0) return standing;
+  const message = `${standing.message}; ${formatRejections(rejections, view, nodeName)}`;
+  return { ...standing, message };
+}
+
+const standingWithOld = ({ message }: SkeinError): IngressStanding => ({
+  isReady: true,
+  reason: 'AnswersInPart',
+  message: `this machine answers for Ingresses as they were before: ${message}`,
+});
+
+const REASONS: Readonly<Partial<Record<SkeinError['code'], IngressStanding['reason']>>> = {
+  'not-found': 'ProxyMissing',
+  conflict: 'PortTaken',
+  forbidden: 'PortForbidden',
+};
+
+const standingAfter = ({ code, message }: SkeinError): IngressStanding => ({
+  isReady: false,
+  reason: REASONS[code] ?? 'ProxyFails',
+  message,
+});

@@ -1,0 +1,267 @@
+// The files of HAProxy: its configuration, the maps and the certificates that this names. Pure.
+
+import type { Door } from '../../objects/ingress/http-routes.ts';
+import { mapFile, quoted } from './proxy-lines.ts';
+import { certificateFile, placeIn } from './proxy-site.ts';
+import { isStreamDoor, STREAM_DEFAULTS, streamParts, webSocket } from './proxy-streams.ts';
+import { hasExact, MAPS, slotName } from './proxy-update.ts';
+import type { LoadedSection, LoadedSite } from './proxy-update.ts';
+
+/** Where a proxy listens and keeps its files. */
+export interface ProxyPlace {
+  readonly directory: string;
+  readonly addresses: readonly string[];
+  /** Where it listens instead of the ports that clients are told. */
+  readonly ports: Readonly<Record<number, number>>;
+  /** Whom the processes that see requests belong to; undefined for whoever starts it. */
+  readonly user: ProxyUser | undefined;
+}
+
+export interface ProxyUser {
+  readonly name: string;
+  /** The number of its group: otherwise they would keep the group of root. */
+  readonly group: number;
+}
+
+export const CONFIGURATION = 'haproxy.cfg';
+export const ADMIN_SOCKET = 'admin.sock';
+const certificateList = (port: number): string => `certificates-${port}.list`;
+/** Shown to those who ask for a host without a certificate. */
+export const OWN_CERTIFICATE = 'own.pem';
+
+/** Old connections end with the proxy that had them, at the latest after this. */
+const OLD_LIFE = '1h';
+const LONGEST_SILENCE_SECONDS = 60;
+
+/** A line of a certificate list has room for 64 kB and 2,048 words. */
+const HOSTS_PER_LINE = 200;
+
+/** By name. */
+export function filesOf(site: LoadedSite, place: ProxyPlace): ReadonlyMap<string, string> {
+  const { maps, certificates, doors } = site;
+  // The first one is for all hosts that no other names.
+  const listAt = (port: number): string => {
+    const shown = certificates.filter((one) => one.port === port);
+    const usual = shown.find(({ hosts }) => hosts.includes(''));
+    const lines = shown.flatMap(({ secret, hosts }) => {
+      const named = hosts.filter((host) => host !== '');
+      return Array.from({ length: Math.ceil(named.length / HOSTS_PER_LINE) }, (_, i) => {
+        const some = named.slice(i * HOSTS_PER_LINE, (i + 1) * HOSTS_PER_LINE);
+        return `${certificateFile(secret)} ${some.join(' ')}`;
+      });
+    });
+    const first = usual === undefined ? OWN_CERTIFICATE : certificateFile(usual.secret);
+    return [`${first} !*`, ...lines, ''].join('\n');
+  };
+  // One Secret may be for several Ingresses.
+  const pems = certificates.map(({ secret, pem }) => [certificateFile(secret), pem] as const);
+  return new Map([
+    ...pems,
+    ...doors
+      .filter(({ type }) => type === 'https' || type === 'tls')
+      .map(({ port }) => [certificateList(port), listAt(port)] as const),
+    ...MAPS.map(
+      (name) =>
+        [
+          mapFile(name),
+          Object.entries(maps[name] ?? {})
+            .map(([key, value]) => `${key} ${value}\n`)
+            .join(''),
+        ] as const,
+    ),
+    [CONFIGURATION, configuration(site, place).join('\n')],
+  ]);
+}
+
+function configuration(site: LoadedSite, place: ProxyPlace): readonly string[] {
+  const { user } = place;
+  const longest = site.sections.reduce(
+    (most, section) => Math.max(most, silenceOf(section)),
+    LONGEST_SILENCE_SECONDS,
+  );
+  return [
+    'global',
+    `  default-path origin ${quoted(place.directory)}`,
+    `  stats socket unix@${ADMIN_SOCKET} mode 600 level admin`,
+    ...(user === undefined ? [] : [`  user ${user.name}`, `  gid ${user.group}`]),
+    // Otherwise a second proxy could listen beside the first.
+    '  noreuseport',
+    // It asks no other servers, and spares itself reading all authorities of this machine.
+    '  httpclient.ssl.verify none',
+    `  hard-stop-after ${OLD_LIFE}`,
+    '  ssl-default-bind-options ssl-min-ver TLSv1.2 no-tls-tickets',
+    '  tune.ssl.default-dh-param 2048',
+    'defaults',
+    '  mode http',
+    // The next attempt is at another server, and at once.
+    '  option redispatch 1',
+    // A pod may end while a question to it is on its way.
+    '  retry-on conn-failure empty-response',
+    '  timeout connect 5s',
+    '  timeout http-request 30s',
+    '  timeout http-keep-alive 30s',
+    `  timeout client ${Math.ceil(longest)}s`,
+    `  timeout server ${LONGEST_SILENCE_SECONDS}s`,
+    '  timeout tunnel 1h',
+    ...(site.doors.some(isWeb) ? frontend(site, place) : []).map((line, i) =>
+      i === 0 ? line : `  ${line}`,
+    ),
+    'backend nothing',
+    '  http-request return status 404 content-type text/plain string "Nothing is served at this address.\\n"',
+    ...site.sections.filter(({ isStream }) => isStream !== true).flatMap(sectionText),
+    ...STREAM_DEFAULTS,
+    ...streamParts({
+      ...site,
+      hosts: Object.keys(site.maps.hosts).map(placeIn),
+      listen: (port) => place.addresses.map((address) => bound(address, port, place.ports)),
+      own: ownSocket(place),
+      certificates: certificateList,
+    }),
+    ...site.sections.filter(({ isStream }) => isStream === true).flatMap(sectionText),
+    '',
+  ];
+}
+
+const silenceOf = ({ lines }: LoadedSection): number =>
+  Math.max(
+    0,
+    ...lines.map((line) => Number(/^timeout server (\d+)ms$/.exec(line)?.[1] ?? 0) / 1_000),
+  );
+
+const isWeb = (door: Door): boolean => !isStreamDoor(door);
+
+/** Its name is the port of its door. */
+function bound(address: string, port: number, ports: ProxyPlace['ports']): string {
+  const at = `${address.includes(':') ? `[${address}]` : address}:${ports[port] ?? port}`;
+  return `bind ${at} name ${port}`;
+}
+
+/** Sockets within the proxy, whose processes belong to this user. */
+const ownSocket = ({ user }: ProxyPlace): string =>
+  user === undefined ? 'mode 600' : `mode 600 user ${user.name}`;
+
+function webDoor({ port, type }: Door, site: LoadedSite, place: ProxyPlace): readonly string[] {
+  const tls = type === 'https' ? ` ssl crt-list ${certificateList(port)} alpn h2,http/1.1` : '';
+  const isShared = site.doors.some((door) => door.port === port && isStreamDoor(door));
+  return isShared
+    ? [`bind ${webSocket(port)} accept-proxy ${ownSocket(place)} name ${port}${tls}`]
+    : place.addresses.map((address) => `${bound(address, port, place.ports)}${tls}`);
+}
+
+/** What follows the host in an address that leads to a door. Usual ports are not shown. */
+function portWords({ port, shown, type }: Door, ports: ProxyPlace['ports']): string {
+  const isUsual = shown === (type === 'https' ? 443 : 80) && ports[port] === undefined;
+  return isUsual ? '' : `:${ports[port] ?? shown}`;
+}
+
+/** Only sections that lead elsewhere need to know ports. */
+function portVariables(site: LoadedSite, { ports }: ProxyPlace): readonly string[] {
+  const lines = site.sections.flatMap((section) => section.lines);
+  const isAsked = (name: string): boolean => lines.some((line) => line.includes(`var(${name})`));
+  const doors = site.doors.filter(isWeb);
+  const tls = doors.find(({ type }) => type === 'https');
+  const isPortAsked = isAsked('txn.port');
+  // An empty text would be no text for HAProxy, which ends it.
+  return [
+    ...doors
+      .filter((door) => isPortAsked && portWords(door, ports) !== '')
+      .map(
+        (door) =>
+          `http-request set-var-fmt(txn.port) "${portWords(door, ports)}" if { so_name ${door.port} }`,
+      ),
+    ...(tls === undefined || !isAsked('txn.tls') || portWords(tls, ports) === ''
+      ? []
+      : [`http-request set-var-fmt(txn.tls) "${portWords(tls, ports)}"`]),
+  ];
+}
+
+/** Wildcards of Gateways are for hosts with so many labels more. */
+const DEPTH_LIMIT = 4;
+
+/** Most requests are for a host and a path that the maps have. All others take the way below. */
+function sectionChoice({ maps, choices, fallback }: LoadedSite): readonly string[] {
+  const hosts = `map_str(${mapFile('hosts')})`;
+  const isDeep = Object.keys(maps.hosts).some((host) => host.includes(':**.'));
+  const depths = isDeep ? Array.from({ length: DEPTH_LIMIT }, (_, i) => i + 1) : [];
+  const lines = choices.flat();
+  const isChoice = (line: string): boolean => line.startsWith('use_backend');
+  const lookUp = [
+    ...(hasExact(maps)
+      ? [`http-request set-var(txn.section) var(txn.parts),map_str(${mapFile('exact')}) if !is-led`]
+      : []),
+    `http-request set-var(txn.section) var(txn.parts),map_beg(${mapFile('prefix')}) if !is-led`,
+  ];
+  return [
+    'acl is-led var(txn.section) -m found',
+    'acl is-known var(txn.site) -m found',
+    'http-request set-var(txn.path) path',
+    // Most pods take two slashes for one, so routes do as well.
+    'http-request set-var(txn.path) path,regsub(//+,/,g) if { path -m sub // }',
+    'http-request set-var-fmt(txn.parts) "%[so_name]:%[var(txn.host)]%[var(txn.path)]/"',
+    ...lookUp,
+    'http-request set-var-fmt(txn.name) "%[so_name]:%[var(txn.host)]" if !is-led',
+    `http-request set-var(txn.site) var(txn.name),${hosts} if !is-led`,
+    `http-request set-var(txn.site) var(txn.name),regsub(:[^.]+,:*),${hosts} if !is-led !is-known`,
+    ...depths.map((depth) => {
+      const start = `:${'[^.]+[.]'.repeat(depth)}`;
+      return `http-request set-var(txn.site) var(txn.name),regsub(${start},:**.),${hosts} if !is-led !is-known`;
+    }),
+    'http-request set-var-fmt(txn.site) "%[so_name]:-" if !is-led !is-known',
+    'http-request set-var-fmt(txn.parts) "%[var(txn.site)]%[var(txn.path)]/" if !is-led',
+    ...lookUp,
+    // Requests that the maps have led skip the lines of all other hosts.
+    ...(choices.length === 0
+      ? []
+      : [
+          'http-request allow if is-led',
+          'http-request set-var-fmt(txn.place) "%[var(txn.path)]/"',
+        ]),
+    // Routes may have conditions in common.
+    ...new Set(lines.filter((line) => !isChoice(line))),
+    'use_backend %[var(txn.section)] if is-led',
+    ...lines.filter(isChoice),
+    ...(fallback === undefined ? [] : [`use_backend ${fallback} if { so_name 80 443 }`]),
+    'default_backend nothing',
+  ];
+}
+
+function frontend(site: LoadedSite, place: ProxyPlace): readonly string[] {
+  const doors = site.doors.filter(isWeb);
+  const challenge = `path,map_str(${mapFile('challenges')})`;
+  return [
+    'frontend web',
+    ...doors.flatMap((door) => webDoor(door, site, place)),
+    // Such paths mean others than those that the routes are chosen by.
+    String.raw`http-request deny deny_status 400 if { path -m sub /. %2e %2E } { path,url_dec -m reg (^|/)\.\.?(/|$) }`,
+    // Nobody has to write letters and digits so, and whoever does may want to get past a route that has a guard.
+    'http-request deny deny_status 400 if { path -m sub % } { path -m reg %(3[0-9]|[46][1-9A-Fa-f]|[57][0-9Aa]) }',
+    `http-request return status 200 content-type text/plain lf-string "%[${challenge}]" if { path_beg /.well-known/acme-challenge/ } { ${challenge} -m found }`,
+    // Others may have done something before there was no answer.
+    'http-request disable-l7-retry unless { method GET HEAD OPTIONS }',
+    // A path within the name would choose the route, and pods would be asked for another one.
+    'http-request set-var(txn.host) req.hdr(host),host_only,lower,rtrim(.),field(1,/)',
+    ...portVariables(site, place),
+    'http-request set-header X-Forwarded-For %[src]',
+    'http-request set-header X-Real-IP %[src]',
+    'http-request set-header X-Forwarded-Host %[req.hdr(host)]',
+    'http-request set-header X-Forwarded-Port %[dst_port]',
+    ...doors
+      .filter(({ port, shown }) => port !== shown)
+      .map(
+        ({ port, shown }) =>
+          `http-request set-header X-Forwarded-Port ${shown} if { so_name ${port} }`,
+      ),
+    'http-request set-header X-Forwarded-Proto %[ssl_fc,iif(https,http)]',
+    ...sectionChoice(site),
+  ];
+}
+
+export function sectionText({ name, lines, serverWords, slots }: LoadedSection): readonly string[] {
+  const server = (slot: LoadedSection['slots'][number], i: number): string => {
+    const { address = '127.0.0.1', port = 1, weight = 1 } = slot ?? {};
+    const at = address.includes(':') ? `[${address}]` : address;
+    const state = slot === undefined ? ' disabled' : '';
+    return `server ${slotName(i)} ${at}:${port} weight ${weight}${serverWords}${state}`;
+  };
+  return [`backend ${name}`, ...[...lines, ...slots.map(server)].map((line) => `  ${line}`)];
+}

@@ -1,0 +1,60 @@
+// Where the proxy finds the pods of a Service: at their own addresses, and the rest behind the Service's. Pure.
+
+import { canonicalAddress } from '../../values/cidr.ts';
+import type { HttpBackend } from '../../objects/ingress/http-routes.ts';
+import type { ObjectView } from '../../objects/objects.ts';
+import { slicesOfService } from '../../objects/routing/service-slices.ts';
+import { routesOf } from '../routing/route-table.ts';
+import type { Endpoint, Outlook } from '../routing/route-table.ts';
+import type { ProxyServer } from './proxy-site.ts';
+
+export interface ServerPlaces {
+  readonly view: Pick<ObjectView, 'get' | 'getByUid' | 'listSelected'>;
+  readonly outlook: Outlook;
+  /** Whether this machine reaches a pod of another one by its address. */
+  readonly isDirect: (node: string, address: string) => boolean;
+  /** Where this machine serves a port of a Service; undefined while it does not. */
+  readonly frontOf: (
+    backend: HttpBackend,
+    clusterIP: string,
+  ) => Omit<ProxyServer, 'weight'> | undefined;
+}
+
+const PORT_LIMIT = 65_535;
+
+export function serversOf(backend: HttpBackend, places: ServerPlaces): readonly ProxyServer[] {
+  const { namespace, service: name, port } = backend;
+  const { view, outlook } = places;
+  const service = view.get('Service', namespace, name);
+  if (service === undefined) return [];
+  const clusterIP = service.spec?.clusterIP ?? 'None';
+  // The proxy asks pods itself, so a Service needs no address.
+  const addressed = { ...service, spec: { ...service.spec, clusterIP: '' } };
+  const route = routesOf(addressed, slicesOfService(view, namespace, name), outlook).find(
+    (one) => one.port === port && one.protocol === 'TCP',
+  );
+  const endpoints = route?.endpoints ?? [];
+  const direct = endpoints.flatMap((endpoint) => placeOf(endpoint, places));
+  const servers = direct.map((place) => ({ ...place, weight: 1 }));
+  const left = endpoints.length - direct.length;
+  const front = left === 0 || clusterIP === 'None' ? undefined : places.frontOf(backend, clusterIP);
+  // It stands for all that are behind it alone.
+  return front === undefined ? servers : [...servers, { ...front, weight: Math.min(left, 256) }];
+}
+
+function placeOf(
+  endpoint: Endpoint,
+  { view, outlook, isDirect }: ServerPlaces,
+): readonly Omit<ProxyServer, 'weight'>[] {
+  // Users may write any number into a slice, and the proxy takes no configuration that has this one.
+  if (endpoint.port < 1 || endpoint.port > PORT_LIMIT) return [];
+  if ('address' in endpoint) {
+    // Nor one with the name of a host that nobody knows. A front looks names up when it is asked.
+    const address = canonicalAddress(endpoint.address);
+    return address === undefined ? [] : [{ address, port: endpoint.port }];
+  }
+  const { node, podUid, port } = endpoint;
+  const address = view.getByUid('Pod', podUid)?.status?.podIP ?? '';
+  const isReached = address !== '' && (node === outlook.node || isDirect(node, address));
+  return isReached ? [{ address, port }] : [];
+}

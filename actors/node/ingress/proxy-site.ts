@@ -1,0 +1,236 @@
+// What the proxy is told: maps from hosts and paths to sections, and in each section what happens to a request. Pure.
+//
+//   host --hosts--> site --with the path: exact, prefix--> section --> its servers
+//   a host with patterns or conditions has its routes as lines instead, in their order
+
+import { fairShare } from '../../kinds/values/fair-share.ts';
+import type {
+  Certificate,
+  Door,
+  HostPlace,
+  HostRoutes,
+  HttpBackend,
+  HttpRoute,
+  HttpRoutes,
+  RouteOwner,
+  StreamRoute,
+} from '../../objects/ingress/http-routes.ts';
+import type { Rejection } from '../../objects/ingress/rejections.ts';
+import { choiceLines, digest, patternsOf, sectionLines, serverWords } from './proxy-lines.ts';
+import type { ProxyStream } from './proxy-streams.ts';
+
+/** An address that answers requests. */
+export interface ProxyServer {
+  readonly address: string;
+  readonly port: number;
+  /** 1 to 256. */
+  readonly weight: number;
+}
+
+/** One way to answer requests, for all routes that want the same. */
+export interface ProxySection {
+  readonly name: string;
+  readonly lines: readonly string[];
+  /** It carries streams, not requests. */
+  readonly isStream?: boolean;
+  /** What follows the address of each server. */
+  readonly serverWords: string;
+  readonly servers: readonly ProxyServer[];
+}
+
+type Entries = Readonly<Record<string, string>>;
+
+export interface ProxySite {
+  readonly sections: readonly ProxySection[];
+  /** Lines that choose sections, where the maps do not. */
+  readonly choices: readonly (readonly string[])[];
+  /** The regular expressions in `choices`, each once. */
+  readonly patterns: readonly string[];
+  readonly maps: {
+    /** Ports and hosts that have routes, such as `80:example.com`; `-` stands for all other hosts. */
+    readonly hosts: Entries;
+    /** Host and path with a slash at the end, to a section. */
+    readonly exact: Entries;
+    /** The same for all paths that begin so. */
+    readonly prefix: Entries;
+    /** The answers to those who check that a host is ours, by path. */
+    readonly challenges: Entries;
+    /** Hosts that are redirected to HTTPS; absent if no section looks them up. */
+    readonly secured?: Entries;
+  };
+  /** The section for what no route matches at the usual ports; undefined for 404. */
+  readonly fallback: string | undefined;
+  readonly streams: readonly ProxyStream[];
+  readonly doors: readonly Door[];
+  readonly certificates: readonly Certificate[];
+}
+
+/** How a certificate is named that the proxy refuses. The next one in its Secret has another name. */
+export const certificateMark = (secret: string, pem: string): string => `${secret} ${digest(pem)}`;
+/** The same for a regular expression. */
+export const patternMark = (pattern: string): string => `pattern ${digest(pattern)}`;
+/** The same for a port that it cannot have. */
+export const doorMark = (port: number): string => `port ${port}`;
+/** Undefined for what is no port. */
+export function doorOf(mark: string): number | undefined {
+  const port = /^port (\d+)$/.exec(mark)?.[1];
+  return port === undefined ? undefined : Number(port);
+}
+
+/** The most servers in all sections together. Beyond its fair share, a namespace's sections get only some of their pods. */
+export const SERVERS_LIMIT = 50_000;
+
+interface WantedSection extends Omit<ProxySection, 'servers'> {
+  readonly namespace: string;
+  readonly backends: readonly HttpBackend[];
+}
+
+/**
+ * What the proxy refuses is left out, and passed to `onRefused`. A refused section answers 503, and has no servers, as
+ * they may be to blame.
+ */
+export function siteOf(
+  { doors, hosts, fallback, streams, certificates, tlsHosts }: HttpRoutes,
+  serversOf: (backend: HttpBackend) => readonly ProxyServer[],
+  challenges: Entries = {},
+  refused: ReadonlySet<string> = new Set(),
+  onRefused: (mark: string, rejection: Rejection) => void = () => undefined,
+): ProxySite {
+  const isRefused = (mark: string, owner: RouteOwner, part: Rejection['part']): boolean => {
+    if (refused.has(mark)) onRefused(mark, { owner, part });
+    return refused.has(mark);
+  };
+  const sections = new Map<string, WantedSection>();
+  let secured: readonly string[] = [];
+  const sectionOf = ({ owner, backends, settings }: HttpRoute): string => {
+    const name = sectionName({ backends, settings });
+    const isClosed = isRefused(name, owner, 'settings');
+    if (!isClosed && settings.isTlsByHost === true) secured = tlsHosts;
+    if (!sections.has(name)) {
+      sections.set(name, {
+        name,
+        lines: isClosed ? ['http-request return status 503'] : sectionLines(settings),
+        serverWords: serverWords(settings),
+        namespace: owner.namespace,
+        backends: isClosed ? [] : backends,
+      });
+    }
+    return name;
+  };
+  const streamSectionOf = ({ owner, backends: all }: StreamRoute): string => {
+    const name = `stream_${sectionName({ backends: all, settings: {} })}`;
+    const [{ namespace }, backends] = [owner, isRefused(name, owner, 'settings') ? [] : all];
+    sections.set(name, { name, lines: [], isStream: true, serverWords: '', namespace, backends });
+    return name;
+  };
+  const maps = { exact: {} as Record<string, string>, prefix: {} as Record<string, string> };
+  const choices: (readonly string[])[] = [];
+  const patterns = new Set<string>();
+  for (const host of hosts) {
+    const [site, isPlain] = [siteName(host), !hasConditions(host)];
+    for (const route of host.routes) {
+      const { owner, path } = route;
+      const own = patternsOf(route);
+      if (own.some((pattern) => isRefused(patternMark(pattern), owner, 'pattern'))) continue;
+      for (const pattern of own) patterns.add(pattern);
+      if (!isPlain) choices.push(choiceLines(route, site, sectionOf(route)));
+      else if (path.type === 'exact') maps.exact[`${site}${path.path}/`] = sectionOf(route);
+      else maps.prefix[`${site}${path.path === '/' ? '' : path.path}/`] = sectionOf(route);
+    }
+  }
+  const rest = {
+    fallback: fallback && sectionOf(fallback),
+    streams: streams.map((one) => {
+      const { port, host, type } = one;
+      return { port, host, type, section: streamSectionOf(one) };
+    }),
+  };
+  return {
+    ...rest,
+    choices,
+    patterns: [...patterns],
+    maps: {
+      ...maps,
+      hosts: Object.fromEntries(hosts.map((place) => [siteName(place), siteName(place)])),
+      challenges,
+      ...(secured.length > 0 && {
+        secured: Object.fromEntries(secured.map((host) => [host, '1'])),
+      }),
+    },
+    certificates: certificates.filter(
+      ({ owner, secret, pem }) =>
+        refused.size === 0 || !isRefused(certificateMark(secret, pem), owner, 'certificate'),
+    ),
+    doors: doors.filter(({ port }) => !refused.has(doorMark(port))),
+    sections: withServers([...sections.values()], serversOf),
+  };
+}
+
+function withServers(
+  sections: readonly WantedSection[],
+  serversOf: (backend: HttpBackend) => readonly ProxyServer[],
+): readonly ProxySection[] {
+  const counts = new Map<string, number[]>();
+  for (const { namespace, backends } of sections) {
+    if (!counts.has(namespace)) counts.set(namespace, []);
+    for (const backend of backends) counts.get(namespace)!.push(serversOf(backend).length);
+  }
+  const demands = [...counts.values()].map((own) => own.reduce((sum, count) => sum + count, 0));
+  const share = fairShare(demands, SERVERS_LIMIT);
+  const caps = new Map([...counts].map(([name, own]) => [name, fairShare(own, share) || 1]));
+  return sections.map(({ namespace, backends, ...section }) => ({
+    ...section,
+    servers: shared(
+      backends.map((one) => [one.weight, serversOf(one).slice(0, caps.get(namespace))]),
+    ),
+  }));
+}
+
+/** File systems allow 255 bytes, and a file has a suffix while it is written. */
+const FILE_NAME_LIMIT = 200;
+
+/** A Secret's name has one slash, which no file name may have. */
+export function certificateFile(secret: string): string {
+  const name = secret.replace('/', '_');
+  const isShort = name.length <= FILE_NAME_LIMIT;
+  return `${isShort ? name : `${name.slice(0, FILE_NAME_LIMIT)}_${digest(name)}`}.pem`;
+}
+
+/** No host is named so. */
+const siteName = ({ port, host }: Pick<HostRoutes, 'port' | 'host'>): string =>
+  `${port}:${host === '' ? '-' : host}`;
+
+/** Reads the name of a site again. */
+export function placeIn(name: string): HostPlace {
+  const [port, host] = name.split(/:(.*)/s) as [string, string];
+  return { port: Number(port), host: host === '-' ? '' : host };
+}
+
+const hasConditions = ({ routes }: HostRoutes): boolean =>
+  routes.some(({ path, conditions = [] }) => path.type === 'regex' || conditions.length > 0);
+
+/** Names its Service for whoever reads the proxy's statistics, and differs with all that is in it. */
+function sectionName({ backends, settings }: Pick<HttpRoute, 'backends' | 'settings'>): string {
+  const [first] = backends;
+  const name = first === undefined ? 'none' : `${first.namespace}_${first.service}_${first.port}`;
+  if (backends.length <= 1 && Object.keys(settings).length === 0) return name;
+  const text = JSON.stringify([backends, settings]);
+  return `${name}_${digest(text)}`;
+}
+
+/** The proxy's scale for weights. */
+const WEIGHT_LIMIT = 256;
+
+/** Each Service gets its share, however many servers it has. */
+function shared(
+  parts: readonly (readonly [number, readonly ProxyServer[]])[],
+): readonly ProxyServer[] {
+  const filled = parts.filter(([weight, servers]) => weight > 0 && servers.length > 0);
+  if (filled.length === 1) return filled[0]![1];
+  const each = filled.map(([weight, servers]) => weight / servers.length);
+  const most = Math.max(...each);
+  return filled.flatMap(([, servers], i) => {
+    const weight = Math.max(1, Math.round((each[i]! / most) * WEIGHT_LIMIT));
+    return servers.map((server) => ({ ...server, weight }));
+  });
+}

@@ -1,0 +1,131 @@
+// The part of the proxy that leads streams: by the host that a client names in TLS, or by the port alone. Pure.
+//
+//   port --passed--> pod                                TLS goes on as it came
+//     |---opened--> own socket, where TLS ends --> pod
+//     '---the rest--> own socket of the web part        if the port has HTTPS, too
+
+import type { Door, HostPlace, StreamRoute } from '../../objects/ingress/http-routes.ts';
+import { quoted } from './proxy-lines.ts';
+
+/** Which section a stream goes to. */
+export interface ProxyStream extends HostPlace {
+  readonly type: StreamRoute['type'];
+  readonly section: string;
+}
+
+/** What the lines depend on. */
+export interface StreamParts {
+  readonly streams: readonly ProxyStream[];
+  readonly doors: readonly Door[];
+  /** The hosts of the web part. */
+  readonly hosts: readonly HostPlace[];
+  /** The lines that listen to the outside at a port. */
+  readonly listen: (port: number) => readonly string[];
+  /** What follows a socket within the proxy, so that only its own processes may use it. */
+  readonly own: string;
+  /** The file that names the certificates of a port. */
+  readonly certificates: (port: number) => string;
+}
+
+/** Clients that speak first, but no TLS, are sent away after this. */
+const HELLO_LIMIT = '5s';
+/** Streams may be silent for long. */
+const SILENCE_LIMIT = '1h';
+
+export const isStreamDoor = ({ type }: Door): boolean => type === 'tls' || type === 'tcp';
+
+/** Where the web part listens if streams have its port. */
+export const webSocket = (port: number): string => `unix@web-${port}.sock`;
+const openedSocket = (port: number): string => `unix@opened-${port}.sock`;
+
+/** What all sections of streams have in common. They come after those of the web. */
+export const STREAM_DEFAULTS: readonly string[] = [
+  'defaults',
+  '  mode tcp',
+  '  option redispatch 1',
+  '  timeout connect 5s',
+  `  timeout client ${SILENCE_LIMIT}`,
+  `  timeout server ${SILENCE_LIMIT}`,
+];
+
+export function streamParts(parts: StreamParts): readonly string[] {
+  const doors = parts.doors.filter(isStreamDoor);
+  if (doors.length === 0) return [];
+  return [
+    'backend closed',
+    '  tcp-request content reject',
+    ...doors.flatMap((door) =>
+      door.type === 'tcp' ? plainPart(door, parts) : tlsPart(door, parts),
+    ),
+  ];
+}
+
+function plainPart({ port }: Door, { streams, listen }: StreamParts): readonly string[] {
+  const section = streams.find((one) => one.port === port && one.type === 'plain')?.section;
+  return [
+    `frontend streams-${port}`,
+    ...listen(port).map((line) => `  ${line}`),
+    `  default_backend ${section ?? 'closed'}`,
+  ];
+}
+
+function tlsPart({ port }: Door, parts: StreamParts): readonly string[] {
+  const { doors, hosts, listen, own, certificates } = parts;
+  const streams = parts.streams.filter((one) => one.port === port);
+  const opened = streams.filter(({ type }) => type === 'opened');
+  const hasWeb = doors.some((door) => door.port === port && door.type === 'https');
+  // A host of the web may be one of those that a wildcard of streams stands for.
+  const streamed = new Set(streams.map(({ host }) => host));
+  const web = hosts
+    .filter(({ host }) => hasWeb && host !== '' && !streamed.has(host))
+    .filter((one) => one.port === port)
+    .map(({ host }) => ({ host, section: `web-${port}` }));
+  const targets = streams.map(({ host, type, section }) => ({
+    host,
+    section: type === 'opened' ? `opened-${port}` : section,
+  }));
+  const isNeeded = targets.some(({ host }) => host === '' || host.startsWith('*'));
+  return [
+    `frontend streams-${port}`,
+    ...[
+      ...listen(port),
+      `tcp-request inspect-delay ${HELLO_LIMIT}`,
+      'tcp-request content accept if { req.ssl_hello_type 1 }',
+      ...choices('req.ssl_sni', [...targets, ...(isNeeded ? web : [])]),
+      `default_backend ${hasWeb ? `web-${port}` : 'closed'}`,
+    ].map((line) => `  ${line}`),
+    ...(hasWeb ? [`backend web-${port}`, `  server web ${webSocket(port)} send-proxy-v2`] : []),
+    ...(opened.length === 0
+      ? []
+      : [
+          `backend opened-${port}`,
+          `  server opened ${openedSocket(port)} send-proxy-v2`,
+          `frontend opened-${port}`,
+          `  bind ${openedSocket(port)} accept-proxy ${own} ssl crt-list ${certificates(port)}`,
+          ...choices('ssl_fc_sni', opened).map((line) => `  ${line}`),
+          '  default_backend closed',
+        ]),
+  ];
+}
+
+/** The narrowest host comes first. One star stands for one label, and two for any number, as for the web. */
+function choices(
+  asked: string,
+  targets: readonly { readonly host: string; readonly section: string }[],
+): readonly string[] {
+  const rankOf = (host: string): number => {
+    const end = host.replace(/^\*+/, '');
+    const isWhole = end === host && host !== '';
+    return (isWhole ? 1_000 : 0) + 2 * end.length + Number(host.startsWith('*.'));
+  };
+  return targets
+    .toSorted((a, b) => rankOf(b.host) - rankOf(a.host))
+    .map(({ host, section }) => {
+      if (host === '') return `use_backend ${section}`;
+      const end = host.replace(/^\*+/, '');
+      const isOneLabel = host.startsWith('*.');
+      const how = end === host ? 'str' : isOneLabel ? 'reg' : 'end';
+      const text = isOneLabel ? `^[^.]+${end.replaceAll('.', String.raw`\.`)}$` : end;
+      return `use_backend ${section} if { ${asked} -m ${how} -i ${quoted(text)} }`;
+    });
+}

@@ -1,0 +1,106 @@
+// Finds the lines of a block that have the texts of a question. Pure.
+//
+//   the longest text leads: only where it stands is a line looked at as a whole
+
+import { userPattern } from '../../values/user-pattern.ts';
+import type { LogQuestion } from './peer-query.ts';
+import { literalIn } from './pattern-literal.ts';
+
+/** Where a line stands in its block, in bytes. */
+export interface LinePlace {
+  readonly start: number;
+  /** Where its text begins, behind time, stream and tag. */
+  readonly text: number;
+  /** Without its line feed. */
+  readonly end: number;
+}
+
+export interface LineTest {
+  /** Each must be in a block that has such a line, in any case. */
+  readonly literals: readonly Uint8Array[];
+  /** Oldest first. */
+  readonly find: (block: Buffer) => Generator<LinePlace>;
+}
+
+interface Literal {
+  /** In UTF-8, one character for each byte. */
+  readonly bytes: string;
+  readonly isAnyCase: boolean;
+}
+
+/** A text without capital letters is found in any case, as people expect who type in haste. */
+const isAnyCase = (text: string): boolean => text === text.toLowerCase();
+
+const literalOf = (text: string, anyCase: boolean): Literal => ({
+  bytes: Buffer.from(text).toString('latin1'),
+  isAnyCase: anyCase,
+});
+
+const textTest = (text: string): ((line: string) => boolean) =>
+  isAnyCase(text) ? (line) => line.toLowerCase().includes(text) : (line) => line.includes(text);
+
+type Texts = Pick<LogQuestion, 'contains' | 'not' | 'regexp'>;
+
+/** The expressions must be valid: `userPattern` says so before. */
+export function lineTest({ contains, not, regexp }: Texts): LineTest {
+  const wanted = contains.map(textTest);
+  const unwanted = not.map(textTest);
+  const patterns = regexp.flatMap((text) => {
+    const pattern = userPattern(text);
+    return pattern.ok ? [pattern] : [];
+  });
+  const isWanted = (line: string): boolean =>
+    wanted.every((has) => has(line)) &&
+    !unwanted.some((has) => has(line)) &&
+    patterns.every((pattern) => pattern.test(line));
+  const isTried = wanted.length + unwanted.length + patterns.length > 0;
+  const literals = [
+    ...contains.map((text) => literalOf(text, isAnyCase(text))),
+    ...regexp.map((text) => literalOf(literalIn(text), false)),
+  ].filter(({ bytes }) => bytes !== '');
+  const lead = literals.reduce<Literal | undefined>(
+    (longest, one) => (one.bytes.length > (longest?.bytes.length ?? 0) ? one : longest),
+    undefined,
+  );
+  return {
+    literals: literals.map(({ bytes }) => Buffer.from(bytes, 'latin1')),
+    find: function* (block) {
+      const places = lead === undefined ? allLines(block) : linesWith(block, lead);
+      for (const place of places) {
+        if (!isTried || isWanted(block.toString('utf8', place.text, place.end))) yield place;
+      }
+    },
+  };
+}
+
+function* allLines(block: Buffer): Generator<LinePlace> {
+  const lines = block.toString('latin1');
+  for (let start = 0; start < lines.length;) {
+    const place = lineAt(lines, start);
+    yield place;
+    start = place.end + 1;
+  }
+}
+
+function* linesWith(block: Buffer, { bytes, isAnyCase: anyCase }: Literal): Generator<LinePlace> {
+  const lines = block.toString('latin1');
+  // Of these characters, none has a small letter of another length.
+  const searched = anyCase ? lines.toLowerCase() : lines;
+  const sought = anyCase ? bytes.toLowerCase() : bytes;
+  for (let at = searched.indexOf(sought); at !== -1;) {
+    const place = lineAt(lines, lines.lastIndexOf('\n', at) + 1);
+    const isInText = at >= place.text;
+    if (isInText) yield place;
+    // Before the text, it was only found in the time or the stream.
+    at = searched.indexOf(sought, isInText ? place.end + 1 : place.text);
+  }
+}
+
+function lineAt(lines: string, start: number): LinePlace {
+  const found = lines.indexOf('\n', start);
+  const end = found === -1 ? lines.length : found;
+  let text = start;
+  for (let field = 0; field < 3; field++) text = lines.indexOf(' ', text) + 1 || Infinity;
+  // A line that was damaged has no other fields.
+  return { start, text: text > end ? start : text, end };
+}

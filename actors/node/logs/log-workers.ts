@@ -1,0 +1,147 @@
+// Adapter: runs the archivist, a program of its own, so that packing and searching take nothing from the peer.
+//
+//   none --asked--> busy --answered--> idle --asked--> busy
+//                    `-- nobody waits for the answer --> killed     idle --unused for a minute--> ended
+
+import { spawn } from 'node:child_process';
+import type { ChildProcessByStdio } from 'node:child_process';
+import { constants, setPriority } from 'node:os';
+import type { Readable, Writable } from 'node:stream';
+import { packageProgram, SkeinError } from '../../../runtime/index.ts';
+import { jsonLines } from '../../objects/logs/json-lines.ts';
+import { isTaskEnd } from './archive-tasks.ts';
+import type { ArchiveTask } from './archive-tasks.ts';
+import { spawnUnprotected } from '../../objects/containers/processes/peer-protection.ts';
+
+const PROGRAM = 'dist/program/archivist.js';
+const IDLE_MS = 60_000;
+/** Its heap. What it reads lies outside of that. */
+const OPTIONS = '--max-old-space-size=256 --no-warnings';
+/** Tasks that wait for a program; further ones are refused. */
+const WAITING_LIMIT = 32;
+/** A search checks its deadline between blocks. A regular expression can take far longer for one block. */
+const OVERRUN_MS = 2_000;
+
+interface Program {
+  readonly child: ChildProcessByStdio<Writable, Readable, null>;
+  readonly answers: AsyncGenerator;
+  idle?: NodeJS.Timeout;
+}
+
+export interface Archivists {
+  /** The documents of the answer. Errors: unavailable, overloaded. */
+  readonly ask: (task: ArchiveTask) => AsyncGenerator;
+  readonly close: () => void;
+}
+
+/** At most `limit` run at once. Those in the background leave the processor to everybody else. */
+export function createArchivists(limit: number, isInBackground: boolean): Archivists {
+  const all = new Set<Program>();
+  const idle: Program[] = [];
+  const waiting: (() => void)[] = [];
+
+  const end = (program: Program): void => {
+    clearTimeout(program.idle);
+    all.delete(program);
+    program.child.kill('SIGKILL');
+  };
+  const start = (): Program => {
+    const child = spawnUnprotected(() =>
+      spawn(process.execPath, [packageProgram(PROGRAM)], {
+        stdio: ['pipe', 'pipe', 'ignore'],
+        env: { PATH: process.env['PATH'], NODE_OPTIONS: OPTIONS },
+      }),
+    );
+    // Its end shows in its answers.
+    child.on('error', () => undefined);
+    child.stdin.on('error', () => undefined);
+    if (isInBackground && child.pid !== undefined) calm(child.pid);
+    const program: Program = { child, answers: jsonLines(child.stdout) };
+    all.add(program);
+    return program;
+  };
+  const take = async (): Promise<Program> => {
+    if (idle.length === 0 && all.size >= limit) {
+      if (waiting.length >= WAITING_LIMIT) {
+        throw new SkeinError('overloaded', 'too many searches of logs wait here: try again soon');
+      }
+      await new Promise<void>((free) => waiting.push(free));
+    }
+    const program = idle.pop() ?? start();
+    clearTimeout(program.idle);
+    return program;
+  };
+  const giveBack = (program: Program, isFit: boolean): void => {
+    if (isFit && all.has(program)) {
+      program.idle = setTimeout(() => {
+        idle.splice(idle.indexOf(program), 1);
+        end(program);
+      }, IDLE_MS).unref();
+      idle.push(program);
+    } else {
+      end(program);
+    }
+    waiting.shift()?.();
+  };
+
+  /** Who asked has enough lines: the rest is read and dropped, which is cheaper than another program. */
+  const readOn = async (program: Program): Promise<void> => {
+    for (;;) {
+      const { done, value } = await program.answers.next();
+      if (done === true) return giveBack(program, false);
+      if (isTaskEnd(value)) return giveBack(program, true);
+    }
+  };
+
+  return {
+    ask: async function* (task) {
+      const program = await take();
+      let isAnswered = false;
+      let hasBegun = false;
+      let overrun: SkeinError | undefined;
+      const stopAfter = (limitMs: number): NodeJS.Timeout =>
+        setTimeout(() => {
+          overrun = new SkeinError(
+            'timeout',
+            `the search was stopped at its limit of ${limitMs / 1_000} s`,
+          );
+          program.child.kill('SIGKILL');
+        }, limitMs);
+      const timer = task.type === 'search' ? stopAfter(task.withinMs + OVERRUN_MS) : undefined;
+      try {
+        program.child.stdin.write(`${JSON.stringify(task)}\n`);
+        for (;;) {
+          const { done, value } = await program.answers.next();
+          clearTimeout(timer);
+          if (done === true) {
+            throw (
+              overrun ?? new SkeinError('unavailable', 'the program that reads logs here has ended')
+            );
+          }
+          if (isTaskEnd(value)) {
+            isAnswered = true;
+            if ('done' in value) return;
+            throw new SkeinError('unavailable', value.failed);
+          }
+          hasBegun = true;
+          yield value;
+        }
+      } finally {
+        clearTimeout(timer);
+        if (isAnswered || !hasBegun) giveBack(program, isAnswered && overrun === undefined);
+        else readOn(program).catch(() => giveBack(program, false));
+      }
+    },
+    close: () => {
+      for (const program of all) end(program);
+    },
+  };
+}
+
+function calm(pid: number): void {
+  try {
+    setPriority(pid, constants.priority.PRIORITY_LOW);
+  } catch {
+    // It has ended already.
+  }
+}

@@ -1,0 +1,139 @@
+// Adapter: copies of other peers' logs, of each peer in a directory that is an archive like that of this machine.
+//
+//   new bytes --> growing --complete, or long enough--> inbox --> packed with all that waits
+
+import { statSync } from 'node:fs';
+import { mkdir, readdir, rename, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { SkeinError } from '../../../../../runtime/index.ts';
+import { copyPlaces } from '../../archive-paths.ts';
+import type { CopyPlaces } from '../../archive-paths.ts';
+import {
+  allCopies,
+  isSilent,
+  noteWhole,
+  readAbout,
+  writeAbout,
+} from '../../worker/replica-metadata.ts';
+import { namesIn } from '../../worker/segments.ts';
+import { copiesShare } from '../../budget.ts';
+import type { LogQuestion } from '../../peer-query.ts';
+import { fileName, readPieceName } from '../../segment-name.ts';
+import type { CopyBatch } from '../replica-batch.ts';
+import type { HeldCopies } from '../held-replicas.ts';
+import { openGrowingFiles } from './growing-files.ts';
+import type { GrowingFiles } from './growing-files.ts';
+import { unzipBatch } from './compressed-batch.ts';
+
+/** What a peer may hand in at most of what it wrote before, as it lies in its archive. */
+const HAND_IN_LIMIT_BYTES = 256 * 1024 * 1024;
+/** The names of more are not told. */
+const NODES_LIMIT = 64;
+
+export interface DiskHeldCopiesOptions {
+  readonly directory: string;
+  /** Of the whole archive: a third is for copies. */
+  readonly budgetBytes: number;
+  /** Called when a file is complete and can be packed. */
+  readonly arrived: () => void;
+  /** Searches an archive in another directory. */
+  readonly searchIn: (directory: string, question: LogQuestion) => AsyncIterable<unknown>;
+}
+
+export function createDiskHeldCopies(options: DiskHeldCopiesOptions): HeldCopies {
+  const { directory, budgetBytes } = options;
+  const shareBytes = copiesShare(budgetBytes).bytes;
+  const growing = new Map<string, GrowingFiles>();
+  const growingBytes = (): number =>
+    [...growing.values()].reduce((sum, files) => sum + files.bytes(), 0);
+  /** One batch of a peer after the other, also when it did not wait for the answer. */
+  const turns = new Map<string, Promise<unknown>>();
+  const inTurn = <T>(peer: string, work: () => Promise<T>): Promise<T> => {
+    const done = (turns.get(peer) ?? Promise.resolve()).then(work);
+    turns.set(
+      peer,
+      done.catch(() => undefined),
+    );
+    return done;
+  };
+  const open = async (places: CopyPlaces): Promise<GrowingFiles> => {
+    const files = await openGrowingFiles(places, options.arrived);
+    growing.set(places.peer, files);
+    return files;
+  };
+
+  const take = async (peer: string, zipped: Uint8Array): Promise<readonly number[]> => {
+    const places = copyPlaces(directory, peer);
+    const { parts, pods, atMs, isAll } = await unzipBatch(zipped);
+    const files = growing.get(peer) ?? (await open(places));
+    if (growingBytes() + parts.reduce((sum, { bytes }) => sum + bytes.length, 0) > shareBytes) {
+      throw new SkeinError('overloaded', 'there is no room for copies of logs that still grow');
+    }
+    await rememberPods(places, pods);
+    const sizes: number[] = [];
+    try {
+      for (const part of parts) sizes.push(await files.add(part, atMs));
+    } catch (error) {
+      growing.delete(peer);
+      throw error;
+    }
+    if (isAll) noteWhole(places, atMs);
+    return sizes;
+  };
+
+  return {
+    nodes: () => {
+      const known = allCopies(directory).flatMap((places) => {
+        const about = readAbout(places);
+        return about === undefined ? [] : [{ peer: places.peer, ...about }];
+      });
+      known.sort((a, b) => b.upToMs - a.upToMs);
+      const newest = known.slice(0, NODES_LIMIT).map(({ peer, node }) => [peer, node] as const);
+      // The same text whoever wrote last: another one would be told to the whole cluster.
+      return Object.fromEntries(newest.sort(([a], [b]) => (a < b ? -1 : 1)));
+    },
+    begin: (peer, node, keptMs) =>
+      inTurn(peer, async () => {
+        const places = copyPlaces(directory, peer);
+        for (const path of [places.growing, places.inbox, places.packed, places.pods]) {
+          await mkdir(path, { recursive: true, mode: 0o700 });
+        }
+        writeAbout(places, { node, ...(keptMs !== undefined && { keptMs }) });
+        const { upToMs = 0 } = readAbout(places) ?? {};
+        // Files of machines that are gone need no room for more. They are deleted like all others.
+        for (const other of growing.keys()) {
+          if (isSilent(copyPlaces(directory, other))) growing.delete(other);
+        }
+        const files = await open(places);
+        const complete = [...(await readdir(places.inbox)), ...(await readdir(places.packed))];
+        const whole = complete.flatMap((name) => {
+          const found = readPieceName(name);
+          return found === undefined || found.endedMs < upToMs ? [] : [fileName(found)];
+        });
+        const roomBytes = Math.max(
+          0,
+          Math.min(HAND_IN_LIMIT_BYTES, (shareBytes - growingBytes()) / 2),
+        );
+        return { upToMs, roomBytes, growing: files.sizes(), whole };
+      }),
+    take: (peer, batch) => inTurn(peer, () => take(peer, batch)),
+    writtenToMs: (peer) => {
+      const places = copyPlaces(directory, peer);
+      const about = readAbout(places);
+      // While there is more to send than can be sent, the newest lines come first.
+      const growingMs = namesIn(places.growing).map(
+        (name) => statSync(join(places.growing, name), { throwIfNoEntry: false })?.mtimeMs ?? 0,
+      );
+      return about && Math.max(about.upToMs, ...growingMs);
+    },
+    search: (peer, question) => options.searchIn(copyPlaces(directory, peer).place, question),
+  };
+}
+
+async function rememberPods(places: CopyPlaces, pods: CopyBatch['pods']): Promise<void> {
+  for (const pod of pods) {
+    const path = join(places.pods, `${pod.uid}.json`);
+    await writeFile(`${path}.part`, JSON.stringify(pod), { mode: 0o600 });
+    await rename(`${path}.part`, path);
+  }
+}

@@ -1,0 +1,106 @@
+// Files that another peer still writes, so far as they came. Long ones are given to the archive in pieces.
+//
+//   LOG.NUMBER.BEGIN.AFTER      BEGIN: where its bytes begin in the file of the other peer
+//                               AFTER: when the piece before it ended, since no two may have the same name in the archive
+
+import { appendFile, readdir, rename, stat, utimes } from 'node:fs/promises';
+import { join } from 'node:path';
+import { SkeinError } from '../../../../../runtime/index.ts';
+import type { CopyPlaces } from '../../archive-paths.ts';
+import { arrivedName, fileName, growingName, readGrowingName } from '../../segment-name.ts';
+import type { NumberedFile } from '../../segment-name.ts';
+import type { CopyPart } from '../replica-batch.ts';
+
+/** Pieces are packed, which these files are not. */
+const PIECE_BYTES = 2 * 1024 * 1024;
+const NEWLINE = 0x0a;
+
+interface Tail {
+  readonly begin: number;
+  readonly afterMs: number;
+  readonly bytes: number;
+}
+
+export interface GrowingFiles {
+  /** How much there is of each file, with what was packed of it. */
+  readonly sizes: () => Readonly<Record<string, number>>;
+  /** What they take here. */
+  readonly bytes: () => number;
+  /**
+   * Adds what is not there yet; `atMs` is when it was read. Returns how much of the file is there then. After an error,
+   * the files must be opened again.
+   */
+  readonly add: (part: CopyPart, atMs: number) => Promise<number>;
+}
+
+export async function openGrowingFiles(
+  places: CopyPlaces,
+  arrived: () => void,
+): Promise<GrowingFiles> {
+  const tails = new Map<string, Tail>();
+
+  const complete = async (file: NumberedFile, tail: Tail, endedMs: number): Promise<void> => {
+    const name = arrivedName(file, Math.max(endedMs, tail.afterMs + 1));
+    await rename(join(places.growing, growingName(file, tail)), join(places.inbox, name));
+    arrived();
+  };
+  const append = async (
+    file: NumberedFile,
+    tail: Tail,
+    bytes: Uint8Array,
+    atMs: number,
+  ): Promise<Tail> => {
+    const path = join(places.growing, growingName(file, tail));
+    const size = (await stat(path).catch(() => undefined))?.size ?? 0;
+    // Of a machine that was silent for long, files may have been deleted.
+    if (size !== tail.bytes) throw new SkeinError('corrupt', `${fileName(file)} has changed`);
+    await appendFile(path, bytes, { mode: 0o600 });
+    // By the clock of the lines in it.
+    await utimes(path, atMs / 1_000, atMs / 1_000);
+    return { ...tail, bytes: tail.bytes + bytes.length };
+  };
+
+  const found = await Promise.all(
+    (await readdir(places.growing)).flatMap((name) => {
+      const named = readGrowingName(name);
+      if (named === undefined) return [];
+      return stat(join(places.growing, name)).then(({ size: bytes }) => ({ ...named, bytes }));
+    }),
+  );
+  for (const file of found.toSorted((a, b) => a.begin - b.begin)) {
+    const before = tails.get(fileName(file));
+    // A crash came when this piece had begun and that one was not away yet.
+    if (before !== undefined) await complete(file, before, file.afterMs);
+    const { begin, afterMs, bytes } = file;
+    tails.set(fileName(file), { begin, afterMs, bytes });
+  }
+
+  return {
+    sizes: () =>
+      Object.fromEntries([...tails].map(([name, { begin, bytes }]) => [name, begin + bytes])),
+    bytes: () => [...tails.values()].reduce((sum, { bytes }) => sum + bytes, 0),
+    add: async (part, atMs) => {
+      const name = fileName(part);
+      const tail = tails.get(name) ?? { begin: 0, afterMs: 0, bytes: 0 };
+      const size = tail.begin + tail.bytes;
+      if (size < part.offset) return size;
+      const fresh = part.bytes.subarray(size - part.offset);
+      const { endedMs } = part;
+      const isLong = tail.bytes + fresh.length >= PIECE_BYTES;
+      const edge = isLong && endedMs === undefined ? fresh.lastIndexOf(NEWLINE) + 1 : 0;
+      const grown = await append(part, tail, edge === 0 ? fresh : fresh.subarray(0, edge), atMs);
+      if (edge > 0) {
+        const afterMs = Math.max(atMs, tail.afterMs + 1);
+        const next = { begin: size + edge, afterMs, bytes: 0 };
+        tails.set(name, await append(part, next, fresh.subarray(edge), atMs));
+        await complete(part, grown, afterMs);
+      } else if (endedMs === undefined) {
+        tails.set(name, grown);
+      } else {
+        await complete(part, grown, endedMs);
+        tails.delete(name);
+      }
+      return size + fresh.length;
+    },
+  };
+}

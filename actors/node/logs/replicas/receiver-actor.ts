@@ -1,0 +1,60 @@
+// Keeps copies of other peers' logs, and tells all whose it has.
+
+import type { Mesh } from '../../../../mesh/index.ts';
+import { doorOf } from '../../../../runtime/index.ts';
+import type { Actor, Context, Result } from '../../../../runtime/index.ts';
+import { copiesProtocol } from './replica-protocol.ts';
+import type { CopiesQuestion } from './replica-protocol.ts';
+import type { HeldCopies } from './held-replicas.ts';
+
+export interface CopiesOptions {
+  readonly mesh: Pick<Mesh, 'setFacts'>;
+  readonly held: HeldCopies;
+}
+
+type CopiesMessage = CopiesQuestion | { readonly type: 'done'; readonly answer: () => void };
+
+interface CopiesState extends CopiesOptions {
+  /** What all know of it, as text. */
+  readonly told: string;
+}
+
+export const copiesActor: Actor<CopiesMessage, CopiesState, CopiesOptions> = {
+  ...doorOf(copiesProtocol),
+  start: (options) => tellWhose({ ...options, told: '' }),
+  receive: (state, message, ctx) => {
+    const { held } = state;
+    switch (message.type) {
+      case 'begin': {
+        const { peer, node, keptMs, replyTo } = message;
+        answer(ctx, () => held.begin(peer, node, keptMs), replyTo.tell);
+        return state;
+      }
+      case 'take': {
+        const { peer, batch, replyTo } = message;
+        answer(ctx, () => held.take(peer, batch), replyTo.tell);
+        return state;
+      }
+      case 'done':
+        message.answer();
+        return tellWhose(state);
+    }
+  },
+};
+
+function answer<T>(
+  ctx: Context<CopiesMessage>,
+  work: () => Promise<T>,
+  tell: (reply: T | { readonly refused: string }) => void,
+): void {
+  const reply = (outcome: Result<T>): void =>
+    tell(outcome.ok ? outcome.value : { refused: outcome.error.message });
+  ctx.run(work, (outcome) => ({ type: 'done', answer: () => reply(outcome) }));
+}
+
+function tellWhose(state: CopiesState): CopiesState {
+  const logCopies = state.held.nodes();
+  const told = JSON.stringify(logCopies);
+  if (told !== state.told) state.mesh.setFacts({ logCopies });
+  return { ...state, told };
+}

@@ -1,0 +1,36 @@
+// New bytes of several logs, as they go to the peer that keeps their copies. Pure.
+
+import { z } from 'zod';
+import { readLogName } from '../segment-name.ts';
+import { podRecord } from '../pod-record.ts';
+
+/** Of lines, before they are packed. */
+export const BATCH_BYTES = 256 * 1024;
+/** Files in one batch. */
+export const PARTS_LIMIT = 1_000;
+
+const count = z.number().int().nonnegative();
+/** It becomes the name of a file. */
+const POD_UID = /^[A-Za-z0-9][\w.-]{0,127}$/;
+
+const part = z.object({
+  log: z.string().refine((log) => readLogName(log) !== undefined),
+  number: count,
+  /** Where these bytes begin in the file. */
+  offset: count,
+  bytes: z.custom<Uint8Array>((value) => value instanceof Uint8Array),
+  /** When it was written last. Given with the last bytes of a file. */
+  endedMs: count.optional(),
+});
+export type CopyPart = Readonly<z.infer<typeof part>>;
+
+export const copyBatch = z.object({
+  parts: z.array(part).max(PARTS_LIMIT),
+  /** Whose logs these are, if that was not told before. */
+  pods: z.array(podRecord.refine(({ uid }) => POD_UID.test(uid))).max(PARTS_LIMIT),
+  /** When these bytes were read. */
+  atMs: count,
+  /** With this batch, all is there that was written until then. */
+  isAll: z.boolean(),
+});
+export type CopyBatch = Readonly<z.infer<typeof copyBatch>>;

@@ -1,0 +1,111 @@
+// Remembers how much of each file has a copy, and says what is to be sent next. Pure.
+//
+//   grows --sent as it comes--> complete --its last bytes sent--> whole --no longer here--> forgotten
+
+import { fileName, readLogName } from '../segment-name.ts';
+import type { CopyPart } from './replica-batch.ts';
+import type { HeldFiles } from './replica-protocol.ts';
+import type { OwnFile } from './own-logs.ts';
+
+interface Entry {
+  readonly file: OwnFile;
+  /** How many of its bytes are there. */
+  readonly sent: number;
+  readonly isWhole: boolean;
+  /** It was no longer listed the last time. */
+  readonly isGone: boolean;
+}
+
+export interface CopyProgress {
+  /** Call this with what the containers of this machine have now. */
+  readonly seen: (files: readonly OwnFile[]) => void;
+  /** Call this with what has come into the archive. */
+  readonly arrived: (file: OwnFile) => void;
+  /** What short logs have to say comes first, so that none waits for a chatty one. Archived files are last. */
+  readonly next: () => readonly { readonly file: OwnFile; readonly offset: number }[];
+  /** `bytes` are there now of the file of this part. */
+  readonly taken: (part: CopyPart, bytes: number) => void;
+  /** Call this for a file that must have no copy, or is gone. */
+  readonly skip: (file: OwnFile) => void;
+}
+
+/** `files` are those of containers, and `archived` those in the archive that end after what is held. */
+export function createCopyProgress(
+  held: HeldFiles,
+  files: readonly OwnFile[],
+  archived: readonly OwnFile[],
+): CopyProgress {
+  const entries = new Map<string, Entry>();
+  const put = (name: string, change: Partial<Entry> & Pick<Entry, 'file'>): void => {
+    const begun = { sent: 0, isWhole: false, isGone: false };
+    entries.set(name, { ...begun, ...entries.get(name), ...change });
+  };
+  const whole = new Set(held.whole);
+  for (const [name, sent] of Object.entries(held.growing)) {
+    const file = fileNamed(name);
+    if (file !== undefined) put(name, { file, sent });
+  }
+  for (const file of archived) {
+    const name = fileName(file);
+    if (!whole.has(name)) put(name, { file });
+  }
+  let roomBytes = held.roomBytes;
+  for (const file of files.toSorted(newestFirst)) {
+    const name = fileName(file);
+    if (file.endedMs === undefined || entries.has(name)) continue;
+    const isHeld = file.endedMs < held.upToMs || whole.has(name);
+    if (!isHeld) roomBytes -= file.bytes ?? 0;
+    put(name, { file, isWhole: isHeld || roomBytes < 0 });
+  }
+
+  return {
+    seen: (now) => {
+      const here = new Set(now.map(fileName));
+      for (const file of now) put(fileName(file), { file, isGone: false });
+      for (const [name, { file, isWhole, isGone }] of entries) {
+        if (here.has(name)) continue;
+        // Only the second time, because its arrival in the archive may be told after this.
+        if (isWhole && isGone) entries.delete(name);
+        else if (isWhole) put(name, { file, isGone: true });
+        else if (file.bytes !== undefined) {
+          put(name, { file: { ...file, bytes: undefined, path: undefined } });
+        }
+      }
+    },
+    arrived: (file) => {
+      const known = entries.get(fileName(file));
+      if (known?.isWhole !== true) put(fileName(file), { file });
+    },
+    next: () =>
+      [...entries.values()]
+        .filter(isOwed)
+        .sort((a, b) => compare(restOf(a), restOf(b)) || newestFirst(a.file, b.file))
+        .map(({ file, sent }) => ({ file, offset: sent })),
+    taken: (part, bytes) => {
+      const name = fileName(part);
+      const known = entries.get(name);
+      const isWhole = part.endedMs !== undefined && bytes >= part.offset + part.bytes.length;
+      if (known !== undefined) put(name, { file: known.file, sent: bytes, isWhole });
+    },
+    skip: (file) => put(fileName(file), { file, isWhole: true }),
+  };
+}
+
+function fileNamed(name: string): OwnFile | undefined {
+  const at = name.lastIndexOf('.');
+  const [log, number] = [name.slice(0, at), Number(name.slice(at + 1))];
+  const podUid = readLogName(log)?.podUid;
+  if (podUid === undefined || !Number.isInteger(number)) return undefined;
+  return { log, number, podUid, bytes: undefined, endedMs: undefined, path: undefined };
+}
+
+const isOwed = ({ file, sent, isWhole }: Entry): boolean =>
+  !isWhole && (file.bytes === undefined || file.bytes > sent || file.endedMs !== undefined);
+
+const restOf = ({ file, sent }: Entry): number =>
+  file.bytes === undefined ? Infinity : file.bytes - sent;
+
+const compare = (a: number, b: number): number => (a === b ? 0 : a < b ? -1 : 1);
+
+const newestFirst = (a: OwnFile, b: OwnFile): number =>
+  compare(b.endedMs ?? Infinity, a.endedMs ?? Infinity);

@@ -1,0 +1,74 @@
+// What a peer says to the one that keeps copies of its logs.
+//
+//   begin --> what is there already
+//   take: new bytes of some files --> how much of each is there now
+
+import { z } from 'zod';
+import { question } from '../../../../runtime/index.ts';
+import type { ActorRef, Protocol } from '../../../../runtime/index.ts';
+
+/** Packed, as `replica-batch.ts` has it. */
+const BATCH_LIMIT_BYTES = 2 * 1024 * 1024;
+
+/** Why nothing was done. */
+export interface Refusal {
+  readonly refused: string;
+}
+
+export const heldFiles = z.object({
+  /** All that was written until then is there. */
+  upToMs: z.number(),
+  /** How much may be handed in of what was written since. */
+  roomBytes: z.number().nonnegative(),
+  /** The bytes of files that are not complete, by their names. */
+  growing: z.record(z.string(), z.number().int().nonnegative()),
+  /** Files that are complete and end after `upToMs`. */
+  whole: z.array(z.string()),
+});
+export type HeldFiles = Readonly<z.infer<typeof heldFiles>>;
+
+const refusal = z.object({ refused: z.string() });
+export const beginReply = z.union([refusal, heldFiles]);
+/** How many bytes there are now of each file in the batch. */
+export const takeReply = z.union([refusal, z.array(z.number().int().nonnegative())]);
+
+export type CopiesQuestion =
+  | {
+      readonly type: 'begin';
+      readonly peer: string;
+      /** The name of its node. */
+      readonly node: string;
+      /** How long it keeps logs itself, if it deletes them at some age. */
+      readonly keptMs?: number | undefined;
+      readonly replyTo: ActorRef<HeldFiles | Refusal>;
+    }
+  | {
+      readonly type: 'take';
+      readonly peer: string;
+      readonly batch: Uint8Array;
+      readonly replyTo: ActorRef<readonly number[] | Refusal>;
+    };
+
+const peer = z.string().regex(/^[\w-]{1,128}$/);
+
+export const copiesProtocol: Protocol<CopiesQuestion> = {
+  path: 'log-copies',
+  lane: 'bulk',
+  messages: {
+    begin: {
+      faultOf: question(
+        z.object({ peer, node: z.string().max(253), keptMs: z.number().positive().optional() }),
+      ),
+      senderOf: (message) => message.peer,
+    },
+    take: {
+      faultOf: question(
+        z.object({
+          peer,
+          batch: z.instanceof(Uint8Array).refine(({ length }) => length <= BATCH_LIMIT_BYTES),
+        }),
+      ),
+      senderOf: (message) => message.peer,
+    },
+  },
+};

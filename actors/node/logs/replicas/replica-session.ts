@@ -1,0 +1,105 @@
+// Brings the copies of this peer's logs up to date at the peer that keeps them, batch by batch.
+
+import type { Clock } from '../../../../runtime/index.ts';
+import type { PodRecord } from '../pod-record.ts';
+import { BATCH_BYTES, PARTS_LIMIT } from './replica-batch.ts';
+import type { CopyBatch, CopyPart } from './replica-batch.ts';
+import { createCopyProgress } from './replica-progress.ts';
+import type { HeldFiles } from './replica-protocol.ts';
+import type { OwnFile, OwnLogs } from './own-logs.ts';
+
+/** Of a chatty log, so much is sent until the others are looked at again. */
+const BATCHES = 16;
+
+/** The way to the peer that keeps the copies. Both reject when it does not answer, or refuses. */
+export interface CopyLink {
+  readonly begin: () => Promise<HeldFiles>;
+  /** Resolves with how much there is of each file then. */
+  readonly take: (batch: CopyBatch) => Promise<readonly number[]>;
+}
+
+export interface CopySession {
+  /** Sends what is new. Returns whether there is more to send soon. */
+  readonly round: (files: readonly OwnFile[]) => Promise<boolean>;
+  /** Tells of a file that has come into the archive. */
+  readonly arrived: (name: string) => void;
+}
+
+/** `files` are those that containers have now. */
+export async function openCopySession(
+  link: CopyLink,
+  own: OwnLogs,
+  clock: Pick<Clock, 'wallMs'>,
+  files: readonly OwnFile[],
+): Promise<CopySession> {
+  const held = await link.begin();
+  const archived = await own.archivedSince(held.upToMs, held.roomBytes);
+  const progress = createCopyProgress(held, files, archived);
+  /** Pods that the other peer knows. */
+  const told = new Set<string>();
+
+  const collect = async (
+    atMs: number,
+  ): Promise<{ readonly batch: CopyBatch; readonly isPast: boolean }> => {
+    const parts: CopyPart[] = [];
+    const pods = new Map<string, PodRecord>();
+    let left = BATCH_BYTES;
+    let isAll = true;
+    let isPast = true;
+    for (const { file, offset } of progress.next()) {
+      if (left <= 0 || parts.length === PARTS_LIMIT) {
+        isAll = false;
+        break;
+      }
+      const pod = own.podOf(file.podUid);
+      if (pod === undefined || !mayLeave(pod)) {
+        // Of a container that has just started, it will soon be known whose it is.
+        if (pod !== undefined || file.bytes === undefined) progress.skip(file);
+        continue;
+      }
+      const read = await own.read(file, offset, left);
+      const { log, number } = file;
+      if (read === undefined) {
+        if (offset === 0) progress.skip(file);
+        // Its rest was deleted here. What is there is all that there will ever be.
+        else parts.push({ log, number, offset, bytes: new Uint8Array(), endedMs: atMs });
+        continue;
+      }
+      const { bytes, endedMs } = read;
+      isAll &&= read.isAll;
+      if (bytes.length === 0 && endedMs === undefined) continue;
+      parts.push({ log, number, offset, bytes, ...(endedMs !== undefined && { endedMs }) });
+      left -= bytes.length;
+      isPast &&= file.bytes === undefined;
+      // Its labels may have changed since.
+      if (!told.has(pod.uid) || endedMs !== undefined) pods.set(pod.uid, pod);
+    }
+    return { batch: { parts, pods: [...pods.values()], atMs, isAll }, isPast };
+  };
+
+  return {
+    round: async (now) => {
+      const seenMs = clock.wallMs();
+      progress.seen(now);
+      for (let sent = 0; sent < BATCHES; sent++) {
+        const { batch, isPast } = await collect(seenMs);
+        const { parts, pods, isAll } = batch;
+        if (parts.length === 0) return false;
+        const sizes = await link.take(batch);
+        for (const { uid } of pods) told.add(uid);
+        for (const [index, part] of parts.entries()) progress.taken(part, sizes[index] ?? 0);
+        if (isAll) return false;
+        // What is in the archive already has time.
+        if (isPast) return true;
+      }
+      return true;
+    },
+    arrived: (name) => {
+      const file = own.arrived(name);
+      if (file !== undefined) progress.arrived(file);
+    },
+  };
+}
+
+/** Events are kept by two peers already. */
+const mayLeave = ({ what, staysHere }: PodRecord): boolean => what === 'logs' && staysHere !== true;

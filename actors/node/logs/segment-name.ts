@@ -1,0 +1,93 @@
+// The names of files in the archive say whose log they are, and when it was written. Pure.
+//
+//   UID_CONTAINER_ATTEMPT.NUMBER.ENDED              as its writer left it
+//   UID_CONTAINER_ATTEMPT.NUMBER.ENDED.BEGUN.gz     packed; times are in milliseconds
+//   UID_CONTAINER_ATTEMPT.NUMBER.BEGIN.AFTER        among copies: see replicas/disk/growing-files.ts
+
+export interface PieceName {
+  /** The pod's uid, the container and its attempt. */
+  readonly log: string;
+  readonly podUid: string;
+  readonly container: string;
+  /** The files of a log have consecutive numbers. */
+  readonly number: number;
+  readonly endedMs: number;
+  /** Undefined until it is packed. */
+  readonly begunMs: number | undefined;
+}
+
+const NAME = /^((.+)_([^_.]+)_\d+)\.(\d+)\.(\d+)(?:\.(\d+)\.gz)?$/;
+
+/** Undefined for files of others, and for those that are not complete. */
+export function readPieceName(name: string): PieceName | undefined {
+  const found = name.startsWith('.') ? null : NAME.exec(name);
+  if (found === null) return undefined;
+  const [, log = '', podUid = '', container = '', number, ended, begun] = found;
+  return {
+    log,
+    podUid,
+    container,
+    number: Number(number),
+    endedMs: Number(ended),
+    begunMs: begun === undefined ? undefined : Number(begun),
+  };
+}
+
+/** A file of a log, wherever it is: its log and its number. */
+export interface NumberedFile {
+  readonly log: string;
+  readonly number: number;
+}
+
+const LOG = /^([A-Za-z0-9][\w.-]*)_([^_.]+)_(\d+)$/;
+const LOG_LIMIT = 200;
+const GROWING = /^(.+)\.(\d+)\.(\d+)\.(\d+)$/;
+
+interface LogParts {
+  readonly podUid: string;
+  readonly container: string;
+}
+
+/** Undefined for what cannot be the name of a log. Such a name can be that of a file, also when another peer gave it. */
+export function readLogName(log: string): LogParts | undefined {
+  const [, podUid, container] = (log.length <= LOG_LIMIT && LOG.exec(log)) || [];
+  return podUid === undefined || container === undefined ? undefined : { podUid, container };
+}
+
+export const fileName = ({ log, number }: NumberedFile): string =>
+  `${log}.${String(number).padStart(6, '0')}`;
+
+/** A piece of a file that another peer still writes. */
+interface GrowingPiece {
+  readonly begin: number;
+  readonly afterMs: number;
+}
+
+export const growingName = (file: NumberedFile, { begin, afterMs }: GrowingPiece): string =>
+  `${fileName(file)}.${begin}.${afterMs}`;
+
+export function readGrowingName(
+  name: string,
+): (NumberedFile & LogParts & GrowingPiece) | undefined {
+  const [, log = '', number, begin, afterMs] = GROWING.exec(name) ?? [];
+  const parts = readLogName(log);
+  return (
+    parts && {
+      log,
+      number: Number(number),
+      ...parts,
+      begin: Number(begin),
+      afterMs: Number(afterMs),
+    }
+  );
+}
+
+export const arrivedName = (file: NumberedFile, endedMs: number): string =>
+  `${fileName(file)}.${Math.trunc(endedMs)}`;
+
+export const packedName = (name: string, begunMs: number): string =>
+  `${name}.${Math.trunc(begunMs)}.gz`;
+
+/** The same for a file before and after it was packed, and different for all others. */
+export const identityOf = ({ log, number, endedMs }: PieceName): string =>
+  `${log}.${number}.${endedMs}`;

@@ -1,0 +1,50 @@
+// The lines before and after one of them, also across the edges of its block. They end with the file.
+
+import type { LinePlace } from '../line-matcher.ts';
+import { lineTest } from '../line-matcher.ts';
+import type { OpenPiece } from './open-segment.ts';
+
+const everyLine = lineTest({ contains: [], not: [], regexp: [] });
+
+export function linesAround<T>(
+  open: Pick<OpenPiece, 'blocks' | 'read'>,
+  index: number,
+  lines: Buffer,
+  { start, end }: LinePlace,
+  count: number,
+  held: (block: Buffer, place: LinePlace, index: number) => T,
+): readonly T[] {
+  const take = (block: Buffer, at: number, from: number, wanted: number): readonly T[] => {
+    const places = [...everyLine.find(block.subarray(0, from < 0 ? undefined : from))];
+    return places.slice(-wanted).map((place) => held(block, place, at));
+  };
+  const before = [...take(lines, index, start, count)];
+  for (let at = index - 1; at >= 0 && before.length < count; at--) {
+    before.unshift(...take(readable(open, at), at, -1, count - before.length));
+  }
+  const after = [...following(lines, end + 1, count)].map((place) => held(lines, place, index));
+  for (let at = index + 1; at < open.blocks && after.length < count; at++) {
+    const block = readable(open, at);
+    const places = [...following(block, 0, count - after.length)];
+    after.push(...places.map((place) => held(block, place, at)));
+  }
+  return [...before, ...after];
+}
+
+function* following(block: Buffer, from: number, count: number): Generator<LinePlace> {
+  let left = count;
+  if (from >= block.length) return;
+  for (const { start, text, end } of everyLine.find(block.subarray(from))) {
+    if (left-- === 0) return;
+    yield { start: start + from, text: text + from, end: end + from };
+  }
+}
+
+/** A damaged block is told of when it is searched itself. */
+function readable(open: Pick<OpenPiece, 'read'>, index: number): Buffer {
+  try {
+    return open.read(index);
+  } catch {
+    return Buffer.alloc(0);
+  }
+}

@@ -1,0 +1,45 @@
+// Finds where files of a log are missing: they have consecutive numbers. Pure.
+
+import type { LogQuestion } from '../peer-query.ts';
+import type { Piece } from './segments.ts';
+
+export interface Gap {
+  readonly text: string;
+  readonly atMs: number;
+  /** The last file before the gap; without one, the first after it. */
+  readonly after: Piece;
+}
+
+/**
+ * Gaps within the time that is asked for. That the oldest lines are gone is only told to those who want a log as a
+ * whole, because it happens to every long one.
+ */
+export function missingPieces(
+  pieces: readonly Piece[],
+  { sinceMs = -Infinity, untilMs = Infinity, contains, regexp }: LogQuestion,
+): readonly Gap[] {
+  const isWhole = contains.length + regexp.length === 0;
+  const logs = new Map<string, Piece[]>();
+  for (const piece of pieces) {
+    const others = logs.get(piece.log);
+    if (others === undefined) logs.set(piece.log, [piece]);
+    else others.push(piece);
+  }
+  const gaps: Gap[] = [];
+  for (const log of logs.values()) {
+    log.sort((a, b) => a.number - b.number);
+    const [first] = log;
+    if (isWhole && first!.number > 1 && first!.begunMs !== undefined) {
+      const text = 'skein: older lines of this log are gone';
+      gaps.push({ text, atMs: first!.begunMs, after: { ...first!, number: 0 } });
+    }
+    for (const [index, after] of log.slice(0, -1).entries()) {
+      const missing = log[index + 1]!.number - after.number - 1;
+      if (missing <= 0) continue;
+      const what = missing === 1 ? 'a file' : `${missing} files`;
+      const text = `skein: ${what} of this log had to be deleted here, because the archive was full`;
+      gaps.push({ text, atMs: after.endedMs, after });
+    }
+  }
+  return gaps.filter(({ atMs }) => atMs >= sinceMs && atMs < untilMs);
+}

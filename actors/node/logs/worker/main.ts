@@ -1,0 +1,50 @@
+// The archivist, a small program that a peer starts when logs are to be packed or searched, and ends when idle.
+//
+//   one task a line --> the documents of its answer, one a line --> {"done":true}
+
+import { writeSync } from 'node:fs';
+import { jsonLines } from '../../../objects/logs/json-lines.ts';
+import type { ArchiveTask, TaskEnd } from '../archive-tasks.ts';
+import { shrinkArchive } from './retention.ts';
+import { packArchive } from './compression.ts';
+import { searchLogs } from './search.ts';
+
+/** Documents are written together. */
+const WRITE_LENGTH = 64 * 1024;
+const STANDARD_OUTPUT = 1;
+
+/** Waits until the peer has taken it, so that an answer does not fill the memory. */
+function tell(text: string): void {
+  const bytes = Buffer.from(text);
+  for (let done = 0; done < bytes.length;) done += writeSync(STANDARD_OUTPUT, bytes, done);
+}
+
+function answersTo(task: ArchiveTask): Iterable<unknown> {
+  if (task.type === 'search') return searchLogs(task);
+  return [task.type === 'pack' ? packArchive(task) : shrinkArchive(task)];
+}
+
+function answer(task: ArchiveTask): void {
+  let text = '';
+  for (const one of answersTo(task)) {
+    text += `${JSON.stringify(one)}\n`;
+    if (text.length < WRITE_LENGTH) continue;
+    tell(text);
+    text = '';
+  }
+  tell(text);
+}
+
+process.umask(0o077);
+// The peer decides when this program ends.
+for (const signal of ['SIGHUP', 'SIGINT'] as const) process.on(signal, () => {});
+
+for await (const task of jsonLines(process.stdin)) {
+  let end: TaskEnd = { done: true };
+  try {
+    answer(task as ArchiveTask);
+  } catch (error) {
+    end = { failed: (error as Error).message };
+  }
+  tell(`${JSON.stringify(end)}\n`);
+}

@@ -1,0 +1,48 @@
+// One file of a log, packed or not, as numbered blocks of lines.
+
+import { closeSync, fstatSync, openSync } from 'node:fs';
+import { readBlock, readHeads } from './compressed-blocks.ts';
+import type { BlockHead } from './compressed-blocks.ts';
+import { blockCount, readRawBlock } from './raw-blocks.ts';
+import type { Piece } from './segments.ts';
+
+export interface OpenPiece {
+  readonly blocks: number;
+  /** False if blocks at the end cannot be read. */
+  readonly isWhole: boolean;
+  /** Undefined where nothing is known of a block before it is read. */
+  readonly head: (index: number) => BlockHead | undefined;
+  /** Throws if it was damaged. */
+  readonly read: (index: number) => Buffer;
+  readonly close: () => void;
+}
+
+/** Undefined when it is no longer at this path: it was moved, packed or deleted meanwhile. */
+export function openPiece({ path, inode, isPacked }: Piece): OpenPiece | undefined {
+  let file: number;
+  try {
+    file = openSync(path, 'r');
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+    throw error;
+  }
+  const close = (): void => closeSync(file);
+  const { size, ino } = fstatSync(file);
+  // After a rotation, the next file of the log is at the same path.
+  if (inode !== undefined && ino !== inode) {
+    close();
+    return undefined;
+  }
+  if (!isPacked) {
+    const read = (index: number): Buffer => readRawBlock(file, size, index);
+    return { blocks: blockCount(size), isWhole: true, head: () => undefined, read, close };
+  }
+  const { heads, isWhole } = readHeads(file, size);
+  return {
+    blocks: heads.length,
+    isWhole,
+    head: (index) => heads[index],
+    read: (index) => readBlock(file, heads[index]!),
+    close,
+  };
+}

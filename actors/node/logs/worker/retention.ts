@@ -1,0 +1,162 @@
+// Keeps the archive within its budget: deletes what is too old or too much, here and among the copies for other peers.
+
+import { rmSync, statSync, utimesSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { archivePlaces } from '../archive-paths.ts';
+import type { ArchivePlaces, CopyPlaces } from '../archive-paths.ts';
+import type { PackReport, PackTask, ShrinkReport, ShrinkTask } from '../archive-tasks.ts';
+import { beyondBudget, copiesShare, largestNamespaces } from '../budget.ts';
+import type { HeldPiece } from '../budget.ts';
+import { readGrowingName } from '../segment-name.ts';
+import { holderOf } from '../pod-record.ts';
+import { allCopies, isSilent, readAbout } from './replica-metadata.ts';
+import { arrivedPieces, namesIn, packedPieces, readPodRecord, unknownPod } from './segments.ts';
+
+/** What a small file takes of the disk. */
+const DISK_BLOCK_BYTES = 4096;
+/**
+ * How long a pod is remembered that nobody needs: it may have come while we packed, or its peer was down, and its last
+ * log only comes now.
+ */
+const REMEMBERED_MS = 86_400_000;
+/** A disk that is short is not helped by less. */
+const HELPFUL_BYTES = 64 * 1024 * 1024;
+
+type Kept = Pick<PackReport, 'deletedBytes' | 'deletedToMs' | 'bytes' | 'largest'>;
+
+export function keepWithinBudget(
+  { budgetBytes, keptSinceMs = -Infinity, living }: PackTask,
+  places: ArchivePlaces,
+  copies: readonly CopyPlaces[],
+): Kept {
+  const copiesBytes = keepCopies(copies, budgetBytes, keptSinceMs);
+  const held = heldPieces(places);
+  const tooOld = held.filter(({ endedMs }) => endedMs < keptSinceMs);
+  const left = held.filter(({ endedMs }) => endedMs >= keptSinceMs);
+  const tooMuch = beyondBudget(left, budgetBytes - copiesBytes);
+  const gone = [...tooOld, ...tooMuch];
+  deleteAll(gone);
+  forgetPods(places, new Set(living));
+  const deletedBytes = sumOf(gone);
+  return {
+    deletedBytes,
+    deletedToMs: newestOf(tooMuch),
+    bytes: sumOf(held) - deletedBytes,
+    ...(tooMuch.length > 0 && { largest: largestNamespaces(left) }),
+  };
+}
+
+/** Returns how much they take then. */
+function keepCopies(
+  copies: readonly CopyPlaces[],
+  budgetBytes: number,
+  keptSinceMs: number,
+): number {
+  let growingBytes = 0;
+  const held = copies.flatMap((places) => {
+    const { keptMs = Infinity } = readAbout(places) ?? {};
+    // Who deletes old logs at home does not want them to stay elsewhere.
+    const sinceMs = Math.max(keptSinceMs, Date.now() - keptMs);
+    const growing = growingPieces(places);
+    const isGone = isSilent(places);
+    if (!isGone) growingBytes += sumOf(growing);
+    const pieces = [...heldPieces(places), ...(isGone ? growing : [])];
+    return pieces.map((piece) => ({ ...piece, isOld: piece.endedMs < sinceMs }));
+  });
+  const left = held.filter(({ isOld }) => !isOld);
+  const share = copiesShare(budgetBytes);
+  const gone = [
+    ...held.filter(({ isOld }) => isOld),
+    ...beyondBudget(left, Math.max(0, share.bytes - growingBytes), share.files),
+  ];
+  deleteAll(gone);
+  for (const places of copies) {
+    forgetPods(places, new Set());
+    removeIfEmpty(places);
+  }
+  return growingBytes + sumOf(held) - sumOf(gone);
+}
+
+/** Packs nothing before, because that takes time, and room that is not there. */
+export function shrinkArchive({ directory }: ShrinkTask): ShrinkReport {
+  const held = [archivePlaces(directory), ...allCopies(directory)].flatMap(heldPieces);
+  const bytes = sumOf(held);
+  if (bytes < HELPFUL_BYTES) return { deletedBytes: 0 };
+  const gone = beyondBudget(held, bytes / 2);
+  deleteAll(gone);
+  return { deletedBytes: sumOf(gone), deletedToMs: newestOf(gone) };
+}
+
+const sumOf = (pieces: readonly HeldPiece[]): number =>
+  pieces.reduce((sum, { bytes }) => sum + bytes, 0);
+
+const newestOf = (pieces: readonly HeldPiece[]): number | undefined =>
+  pieces.length === 0
+    ? undefined
+    : pieces.reduce((newest, { endedMs }) => Math.max(newest, endedMs), 0);
+
+function deleteAll(pieces: readonly HeldPiece[]): void {
+  for (const { path } of pieces) rmSync(path, { force: true });
+}
+
+/** With those that could not be packed. */
+const heldPieces = (places: ArchivePlaces): readonly HeldPiece[] =>
+  onDisk(places, [...packedPieces(places), ...arrivedPieces(places)]);
+
+/** Nobody has to give them up while their peer still adds to them. */
+const growingPieces = (places: CopyPlaces): readonly HeldPiece[] =>
+  onDisk(
+    places,
+    namesIn(places.growing).map((name) => ({
+      path: join(places.growing, name),
+      podUid: readGrowingName(name)?.podUid ?? '',
+    })),
+  );
+
+function onDisk(
+  places: ArchivePlaces,
+  files: readonly { readonly path: string; readonly podUid: string; readonly endedMs?: number }[],
+): readonly HeldPiece[] {
+  const holders = new Map<string, Pick<HeldPiece, 'namespace' | 'holder'>>();
+  const holder = (uid: string): Pick<HeldPiece, 'namespace' | 'holder'> => {
+    if (!holders.has(uid)) {
+      const record = readPodRecord(places, uid) ?? unknownPod(uid);
+      holders.set(uid, { namespace: record.namespace, holder: holderOf(record) });
+    }
+    return holders.get(uid)!;
+  };
+  return files.flatMap(({ path, podUid, endedMs }) => {
+    const found = statSync(path, { throwIfNoEntry: false });
+    if (found === undefined) return [];
+    const bytes = Math.ceil(found.size / DISK_BLOCK_BYTES) * DISK_BLOCK_BYTES;
+    return [{ path, ...holder(podUid), endedMs: endedMs ?? found.mtimeMs, bytes }];
+  });
+}
+
+/** Deletes what is remembered of pods that are gone and have no log any more. */
+function forgetPods(
+  places: ArchivePlaces & Partial<CopyPlaces>,
+  living: ReadonlySet<string>,
+): void {
+  const pieces = [...packedPieces(places), ...arrivedPieces(places)];
+  const growing = namesIn(places.growing ?? '').map((name) => readGrowingName(name)?.podUid);
+  const events = namesIn(places.events).map((name) => basename(name, '.log'));
+  const needed = new Set([...pieces.map(({ podUid }) => podUid), ...growing, ...events]);
+  const now = new Date();
+  for (const name of namesIn(places.pods)) {
+    const uid = basename(name, '.json');
+    const path = join(places.pods, name);
+    // The time of the file says when its pod was last here.
+    if (living.has(uid)) utimesSync(path, now, now);
+    if (needed.has(uid) || living.has(uid)) continue;
+    const seenMs = statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
+    if (seenMs < now.getTime() - REMEMBERED_MS) rmSync(path, { force: true });
+  }
+}
+
+/** Of a machine that is gone for good, nothing stays in the end. */
+function removeIfEmpty(places: CopyPlaces): void {
+  const { about, growing, inbox, packed } = places;
+  if ([growing, inbox, packed].some((place) => namesIn(place).length > 0)) return;
+  if (isSilent(places)) rmSync(dirname(about), { recursive: true, force: true });
+}

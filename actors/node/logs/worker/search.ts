@@ -1,0 +1,225 @@
+// Searches the logs of this machine, the newest first, until there are enough lines.
+
+import { performance } from 'node:perf_hooks';
+import { archivePlaces } from '../archive-paths.ts';
+import type { SearchTask } from '../archive-tasks.ts';
+import type { AnswerEnd, FoundLine, LineTime } from '../found-line.ts';
+import { mayHave } from '../ngram-bloom-filter.ts';
+import { lineTest } from '../line-matcher.ts';
+import type { LinePlace, LineTest } from '../line-matcher.ts';
+import { isAskedFor } from '../peer-query.ts';
+import { createNewestLines, newerFirst } from '../newest-lines.ts';
+import type { NewestLines, Placed } from '../newest-lines.ts';
+import type { PodRecord } from '../pod-record.ts';
+import { missingPieces } from './gaps.ts';
+import { shownLine } from './long-lines.ts';
+import { openPiece } from './open-segment.ts';
+import type { OpenPiece } from './open-segment.ts';
+import { allPieces, readPodRecord, unknownPod } from './segments.ts';
+import type { Piece } from './segments.ts';
+import { timeAt } from './raw-blocks.ts';
+import { linesAround } from './context-lines.ts';
+
+/** The most text that one peer answers with. */
+const ANSWER_LIMIT_BYTES = 8 * 1024 * 1024;
+
+/** Neighbouring lines share their context, so only this part of it counts towards that limit. */
+const CONTEXT_OVERLAP = 4;
+
+/** A line with its place. */
+interface HeldLine extends Placed {
+  readonly line: FoundLine;
+  /** Those before and after it. */
+  readonly around: readonly HeldLine[];
+}
+
+interface Searching {
+  readonly task: SearchTask;
+  readonly test: LineTest;
+  readonly newest: NewestLines<HeldLine>;
+  readonly isLate: () => boolean;
+}
+
+/** Newest first, and the end. */
+export function* searchLogs(task: SearchTask): Generator<FoundLine | AnswerEnd> {
+  const { question, directory, live } = task;
+  const untilMs = performance.now() + task.withinMs;
+  const searching: Searching = {
+    task,
+    test: lineTest(question),
+    newest: createNewestLines<HeldLine>(question.limit, ANSWER_LIMIT_BYTES),
+    isLate: () => performance.now() > untilMs,
+  };
+  const records = new Map<string, PodRecord | undefined>();
+  const places = archivePlaces(directory);
+  const recordOf = (uid: string): PodRecord | undefined => {
+    if (!records.has(uid)) {
+      const record = readPodRecord(places, uid) ?? unknownPod(uid);
+      records.set(uid, isAskedFor(question, record) ? record : undefined);
+    }
+    return records.get(uid);
+  };
+  const { sinceMs = -Infinity, container } = question;
+  const listed = (): readonly Piece[] =>
+    allPieces(directory, live)
+      .filter((piece) => container === undefined || piece.container === container)
+      .filter(({ podUid }) => recordOf(podUid) !== undefined)
+      .sort((a, b) => b.endedMs - a.endedMs);
+  const pieces = listed();
+  for (const gap of missingPieces(pieces, question)) {
+    searching.newest.add(heldGap(gap, recordOf(gap.after.podUid)!));
+  }
+  let searchedToMs: number | undefined;
+  for (const piece of pieces) {
+    // What is left ended earlier. Files count in whole milliseconds, lines in fractions.
+    if (piece.endedMs + 1 < Math.max(sinceMs, searching.newest.floorMs())) break;
+    if ((piece.begunMs ?? -Infinity) > (question.untilMs ?? Infinity)) continue;
+    const open = openPiece(piece) ?? openMoved(piece, pieces, listed);
+    if (open === undefined) continue;
+    try {
+      if (!searchPiece(searching, piece, recordOf(piece.podUid)!, open)) {
+        searchedToMs = piece.endedMs;
+        break;
+      }
+    } finally {
+      open.close();
+    }
+  }
+  yield* withSurroundings(searching.newest.lines());
+  yield { end: true, isCut: searching.newest.isCut(), searchedToMs };
+}
+
+/** A file that was moved since it was listed has the same number elsewhere. */
+function openMoved(
+  piece: Piece,
+  before: readonly Piece[],
+  listed: () => readonly Piece[],
+): OpenPiece | undefined {
+  const seen = new Set(before.map(({ path, inode }) => `${path} ${inode}`));
+  const moved = listed().find(
+    ({ log, number, path, inode }) =>
+      log === piece.log && number === piece.number && !seen.has(`${path} ${inode}`),
+  );
+  return moved && openPiece(moved);
+}
+
+/** False when there was not enough time. */
+function searchPiece(
+  { task, test, newest, isLate }: Searching,
+  piece: Piece,
+  record: PodRecord,
+  open: OpenPiece,
+): boolean {
+  const { sinceMs = -Infinity, untilMs = Infinity, context } = task.question;
+  const beside = (lines: Buffer, place: LinePlace, index: number): HeldLine => {
+    const held = heldLine(lines, place, timeIn(lines, place, piece), piece, record, index);
+    return { ...held, line: { ...held.line, isContext: true } };
+  };
+  if (!open.isWhole) {
+    const text = 'skein: the end of this file is damaged, and its lines are lost';
+    newest.add(heldNote(text, piece.endedMs, piece, record, open.blocks));
+  }
+  for (let index = open.blocks - 1; index >= 0; index--) {
+    if (isLate()) return false;
+    const head = open.head(index);
+    const fromMs = Math.max(sinceMs, newest.floorMs());
+    if (head !== undefined) {
+      if (head.endedMs < fromMs) return true;
+      if (head.begunMs >= untilMs) continue;
+      if (!test.literals.every((text) => mayHave(head.filter, text))) continue;
+    }
+    const lines = linesOf(open, index, piece, record, newest);
+    for (const place of test.find(lines)) {
+      const time = timeIn(lines, place, piece);
+      if (time.atMs < fromMs || time.atMs >= untilMs) continue;
+      const around = context === 0 ? [] : linesAround(open, index, lines, place, context, beside);
+      const held = heldLine(lines, place, time, piece, record, index);
+      const aroundBytes = around.reduce((sum, { size }) => sum + size, 0);
+      newest.add({ ...held, around, size: held.size + aroundBytes / CONTEXT_OVERLAP });
+    }
+    // The lines of a file are in order, so all blocks before are older still.
+    if ((timeAt(lines, 0)?.atMs ?? Infinity) < fromMs) return true;
+  }
+  return true;
+}
+
+/** A damaged block costs its own lines, and that is said. */
+function linesOf(
+  open: OpenPiece,
+  index: number,
+  piece: Piece,
+  record: PodRecord,
+  newest: NewestLines<HeldLine>,
+): Buffer {
+  try {
+    return open.read(index);
+  } catch (error) {
+    const atMs = open.head(index)?.endedMs ?? piece.endedMs;
+    const text = `skein: a part of this log is damaged and cannot be read: ${(error as Error).message}`;
+    newest.add(heldNote(text, atMs, piece, record, index));
+    return Buffer.alloc(0);
+  }
+}
+
+function heldLine(
+  lines: Buffer,
+  { start, text: from, end }: LinePlace,
+  time: LineTime,
+  piece: Piece,
+  record: PodRecord,
+  block: number,
+): HeldLine {
+  const { size, ...shown } = shownLine(lines.subarray(from, end));
+  return {
+    atMs: time.atMs,
+    log: piece.log,
+    place: [piece.number, block, start],
+    size,
+    around: [],
+    line: {
+      ...time,
+      namespace: record.namespace,
+      pod: record.name,
+      podUid: record.uid,
+      container: piece.container,
+      ...shown,
+    },
+  };
+}
+
+/** A line that was damaged stands at the end of its file. */
+const timeIn = (lines: Buffer, { start }: LinePlace, { endedMs }: Piece): LineTime =>
+  timeAt(lines, start) ?? noteTime(endedMs);
+
+const noteTime = (atMs: number): LineTime => {
+  const time = new Date(atMs).toISOString();
+  return { time: `${time.slice(0, -1)}000000Z`, atMs: Math.trunc(atMs) };
+};
+
+function heldNote(
+  text: string,
+  atMs: number,
+  piece: Piece,
+  record: PodRecord,
+  block: number,
+): HeldLine {
+  const { namespace, name: pod, uid: podUid } = record;
+  const { container, log, number } = piece;
+  const line = { ...noteTime(atMs), namespace, pod, podUid, container, text, isGap: true };
+  return { atMs: line.atMs, log, place: [number, block, 0], size: text.length, around: [], line };
+}
+
+const heldGap = (
+  { text, atMs, after }: ReturnType<typeof missingPieces>[number],
+  record: PodRecord,
+): HeldLine => heldNote(text, atMs, after, record, Infinity);
+
+/** A line that stands beside several is given once; and one that was asked for, as such. */
+function withSurroundings(found: readonly HeldLine[]): readonly FoundLine[] {
+  if (found.every(({ around }) => around.length === 0)) return found.map(({ line }) => line);
+  const all = new Map<string, HeldLine>();
+  const keyOf = ({ log, place }: HeldLine): string => [log, ...place].join();
+  for (const { around } of found) for (const one of around) all.set(keyOf(one), one);
+  for (const one of found) all.set(keyOf(one), one);
+  return [...all.values()].sort(newerFirst).map(({ line }) => line);
+}

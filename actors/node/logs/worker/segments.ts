@@ -1,0 +1,119 @@
+// Finds all files of logs on this machine: those that are still written, those that have arrived, and those packed.
+
+import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { filesOfLog } from '../../../objects/logs/rotated-files.ts';
+import { archivePlaces, EVENTS_CONTAINER, growingIn } from '../archive-paths.ts';
+import type { ArchivePlaces, LiveLog } from '../archive-paths.ts';
+import { identityOf, readGrowingName, readPieceName } from '../segment-name.ts';
+import type { PieceName } from '../segment-name.ts';
+import { podRecord } from '../pod-record.ts';
+import type { PodRecord } from '../pod-record.ts';
+
+export interface Piece extends PieceName {
+  readonly path: string;
+  readonly isPacked: boolean;
+  /** Of a file that may still be moved. */
+  readonly inode: number | undefined;
+}
+
+/** None if it is not there. */
+export const namesIn = (directory: string): readonly string[] => {
+  try {
+    return readdirSync(directory);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
+    throw error;
+  }
+};
+
+/** A file that is moved between two looks is found in one of them, because it only moves towards the archive. */
+export function allPieces(directory: string, live: readonly LiveLog[]): readonly Piece[] {
+  const places = archivePlaces(directory);
+  const found = new Map<string, Piece>();
+  const inodes = new Set<number>();
+  for (const piece of [...live, ...eventLogs(places)].flatMap(livePieces)) {
+    found.set(identityOf(piece), piece);
+  }
+  // Several may be of one file, and have the same time.
+  for (const piece of growingPieces(directory)) found.set(piece.path, piece);
+  for (const piece of arrivedPieces(places)) {
+    found.set(identityOf(piece), piece);
+    inodes.add(piece.inode!);
+  }
+  // The newest file has another time once it is complete.
+  for (const [key, { path, inode }] of found) {
+    if (inodes.has(inode!) && !path.startsWith(places.inbox)) found.delete(key);
+  }
+  for (const piece of packedPieces(places)) found.set(identityOf(piece), piece);
+  return [...found.values()];
+}
+
+function livePieces({ podUid, container, attempt, path }: LiveLog): readonly Piece[] {
+  const log = `${podUid}_${container}_${attempt}`;
+  return filesOfLog(path).flatMap((file) => {
+    const stat = statSync(file.path, { throwIfNoEntry: false });
+    if (stat === undefined) return [];
+    const name = { log, podUid, container, number: file.number, begunMs: undefined };
+    const endedMs = Math.trunc(stat.mtimeMs);
+    return [{ ...name, endedMs, path: file.path, isPacked: false, inode: stat.ino }];
+  });
+}
+
+const eventLogs = ({ events }: ArchivePlaces): readonly LiveLog[] =>
+  namesIn(events)
+    .filter((name) => name.endsWith('.log'))
+    .map((name) => ({
+      podUid: name.slice(0, -'.log'.length),
+      container: EVENTS_CONTAINER,
+      attempt: 0,
+      path: join(events, name),
+    }));
+
+/** Among copies: what another peer still writes. */
+const growingPieces = (directory: string): readonly Piece[] =>
+  namesIn(growingIn(directory)).flatMap((name) => {
+    const path = join(growingIn(directory), name);
+    const found = readGrowingName(name);
+    const stat = found && statSync(path, { throwIfNoEntry: false });
+    if (stat === undefined) return [];
+    const { log, number, podUid, container } = found!;
+    const piece = { log, number, podUid, container, begunMs: undefined, isPacked: false };
+    return [{ ...piece, endedMs: Math.trunc(stat.mtimeMs), path, inode: stat.ino }];
+  });
+
+export const arrivedPieces = ({ inbox }: ArchivePlaces): readonly Piece[] =>
+  namesIn(inbox).flatMap((name) => {
+    const path = join(inbox, name);
+    const found = readPieceName(name);
+    const stat = found && statSync(path, { throwIfNoEntry: false });
+    return stat === undefined ? [] : [{ ...found!, path, isPacked: false, inode: stat.ino }];
+  });
+
+export const packedPieces = ({ packed }: ArchivePlaces): readonly Piece[] =>
+  namesIn(packed).flatMap((name) => {
+    const found = readPieceName(name);
+    return found === undefined
+      ? []
+      : [{ ...found, path: join(packed, name), isPacked: true, inode: undefined }];
+  });
+
+/** What is remembered of a pod. Undefined if nothing is, or its file was damaged. */
+export function readPodRecord({ pods }: ArchivePlaces, uid: string): PodRecord | undefined {
+  try {
+    return podRecord.parse(JSON.parse(readFileSync(join(pods, `${uid}.json`), 'utf8')));
+  } catch {
+    return undefined;
+  }
+}
+
+/** Only those who may read everything see logs of which nobody knows whose they are. */
+export const unknownPod = (uid: string): PodRecord => ({
+  uid,
+  what: 'logs',
+  namespace: '',
+  namespaceUid: '',
+  name: uid,
+  labels: {},
+  owners: [],
+});

@@ -1,0 +1,39 @@
+// Answers a leaf for a few steps at a time: each step looks at all samples in its range, and that may be two weeks.
+
+import { answerLeaf, stepsInTurn, visitsPerStep } from '../../../promql/leaf-answer.ts';
+import { NO_VALUE, stepCount } from '../../../promql/leaf.ts';
+import type { Leaf, LeafSeries, Steps, StoredSeries } from '../../../promql/leaf.ts';
+import type { QueryBudget } from '../../../promql/query-budget.ts';
+
+const PLAIN: readonly string[] = ['newest', 'newest_time', 'samples'];
+
+/** The same as `answerLeaf` gives. */
+export async function answerInTurns(
+  leaf: Leaf,
+  steps: Steps,
+  stored: readonly StoredSeries[],
+  budget: QueryBudget,
+): Promise<readonly LeafSeries[]> {
+  if (PLAIN.includes(leaf.apply)) return answerLeaf(leaf, steps, stored);
+  const { startMs, endMs, stepMs } = steps;
+  const count = stepCount(steps);
+  const answers: LeafSeries[] = [];
+  for (const { labels, samples } of stored) {
+    const held = samples(startMs - leaf.rangeMs, endMs);
+    const visits = visitsPerStep(leaf.apply, steps, leaf.rangeMs, held.times.length);
+    const inTurn = stepsInTurn(visits);
+    const values = new Float64Array(count).fill(NO_VALUE);
+    for (let first = 0; first < count; first += inTurn) {
+      const size = Math.min(inTurn, count - first);
+      // A visit takes a quarter of a step.
+      const rest = budget.spend((size * visits + held.times.length) / 4);
+      if (rest !== undefined) await rest;
+      const fromMs = startMs + first * stepMs;
+      const some = { startMs: fromMs, endMs: fromMs + (size - 1) * stepMs, stepMs };
+      const [answer] = answerLeaf(leaf, some, [{ labels, samples: () => held }]);
+      if (answer !== undefined) values.set(answer.values, first);
+    }
+    if (values.some((value) => value !== NO_VALUE)) answers.push({ labels, values });
+  }
+  return answers;
+}

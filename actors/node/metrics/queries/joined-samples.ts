@@ -1,0 +1,52 @@
+// Joins what several parts have of one series. Pure.
+
+import { NO_VALUE } from '../../../promql/leaf.ts';
+import type { Samples } from '../../../promql/leaf.ts';
+
+/** How many of the times are at most `limitMs`. */
+function countUntil(times: Float64Array, limitMs: number): number {
+  let [low, high] = [0, times.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (times[middle]! <= limitMs) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+/** The first row after one time, and the first after another. */
+export const rowsBetween = (
+  times: Float64Array,
+  afterMs: number,
+  untilMs: number,
+): readonly [number, number] => [countUntil(times, afterMs), countUntil(times, untilMs)];
+
+/**
+ * Parts overlap when the clock was set back, a crash came between two steps of the store, or a namespace was made anew.
+ * Then the later part counts, unless it only says that the series has ended.
+ */
+export function joinSamples(parts: readonly Samples[]): Samples {
+  const filled = parts.filter(({ times }) => times.length > 0);
+  if (filled.length === 1) return filled[0]!;
+  const length = filled.reduce((sum, { times }) => sum + times.length, 0);
+  const times = new Float64Array(length);
+  const values = new Float64Array(length);
+  let at = 0;
+  let isRising = true;
+  for (const part of filled) {
+    isRising &&= at === 0 || part.times[0]! > times[at - 1]!;
+    times.set(part.times, at);
+    values.set(part.values, at);
+    at += part.times.length;
+  }
+  return isRising ? { times, values } : inOrder(times, values);
+}
+
+function inOrder(times: Float64Array, values: Float64Array): Samples {
+  const known = new Map<number, number>();
+  times.forEach((atMs, at) => {
+    if (values[at] !== NO_VALUE || !known.has(atMs)) known.set(atMs, values[at]!);
+  });
+  const rising = Float64Array.from(known.keys()).sort();
+  return { times: rising, values: rising.map((atMs) => known.get(atMs)!) };
+}

@@ -1,0 +1,131 @@
+// What this peer answers about its own series.
+
+import type { Clock } from '../../../../runtime/index.ts';
+import { foldInto } from '../../../promql/groups.ts';
+import { LOOKBACK_MS, SERIES_LIMIT, stepCount, VALUES_LIMIT } from '../../../promql/leaf.ts';
+import type { LeafQuestion, LeafSeries, MetricDescription } from '../../../promql/leaf.ts';
+import { chosenLabels, labelsKey, labelValue, METRIC_NAME } from '../../../promql/labels.ts';
+import type { Labels } from '../../../promql/labels.ts';
+import type { Matcher } from '../../../promql/matchers.ts';
+import { labelBytes, QueryBudget, READ_WORK_LIMIT } from '../../../promql/query-budget.ts';
+import { QuestionError } from '../../../promql/query-error.ts';
+import type { Descriptions } from '../descriptions.ts';
+import type { SeriesStore } from '../store/series-store.ts';
+import { answerInTurns } from './incremental-evaluation.ts';
+import { newestLines } from './newest-lines.ts';
+import { findSeries, storedSeries, visitSeries } from './stored-series.ts';
+
+/** How many values are worked out for one leaf, where they are not sent: a few seconds of work. */
+const FOLDED_LIMIT = 30_000_000;
+
+/** All work for one query is charged to one budget. Default: a budget of its own. */
+export interface PeerAnswers {
+  /** A few series at a time. Throws a `QuestionError` if there are too many. */
+  readonly answer: (
+    question: LeafQuestion,
+    budget?: QueryBudget,
+  ) => AsyncGenerator<readonly LeafSeries[]>;
+  readonly find: (
+    selectors: readonly (readonly Matcher[])[],
+    fromMs: number,
+    untilMs: number,
+    only?: string,
+    budget?: QueryBudget,
+  ) => Promise<readonly Labels[]>;
+  readonly describe: (
+    selectors: readonly (readonly Matcher[])[],
+    budget?: QueryBudget,
+  ) => Promise<readonly MetricDescription[]>;
+  readonly newest: (
+    selectors: readonly (readonly Matcher[])[],
+    budget?: QueryBudget,
+  ) => AsyncGenerator<string>;
+}
+
+export interface AnswerParts {
+  readonly store: () => Promise<Pick<SeriesStore, 'newest' | 'parts'>>;
+  readonly description: Descriptions['of'];
+  readonly clock: Clock;
+}
+
+export const tooManySeries = (): QuestionError =>
+  new QuestionError(
+    `more than ${SERIES_LIMIT} series answer this: name more labels, such as a namespace`,
+  );
+
+export const tooManyValues = (limit = VALUES_LIMIT): QuestionError =>
+  new QuestionError(
+    `more than ${limit} values answer this: ask for a shorter time, longer steps or fewer series`,
+  );
+
+function requireRoom(series: number, values: number): void {
+  if (series > SERIES_LIMIT) throw tooManySeries();
+  if (values > VALUES_LIMIT) throw tooManyValues();
+}
+
+/** What `only` of `LeafSource.find` leaves. */
+function wantedOf(labels: Labels, only: string | undefined): Labels {
+  if (only === undefined) return labels;
+  if (only === '') return labels.map((text, at) => (at % 2 === 0 ? text : ''));
+  return chosenLabels(labels, (name) => name === only);
+}
+
+const ownBudget = (): QueryBudget => new QueryBudget({ workLimit: READ_WORK_LIMIT });
+
+export function createPeerAnswers({ store, description, clock }: AnswerParts): PeerAnswers {
+  const parts = async () => (await store()).parts();
+  return {
+    find: async (selectors, fromMs, untilMs, only, budget = ownBudget()) => {
+      const known = new Map<string, Labels>();
+      for (const matchers of selectors) {
+        await visitSeries(await parts(), { matchers, fromMs, untilMs }, budget, (labels) => {
+          const wanted = wantedOf(labels, only);
+          const key = labelsKey(wanted);
+          if (known.has(key)) return 0;
+          requireRoom(known.size + 1, 0);
+          known.set(key, wanted);
+          return labelBytes(wanted) / 3;
+        });
+      }
+      return [...known.values()];
+    },
+    describe: async (selectors, budget = ownBudget()) => {
+      const untilMs = clock.wallMs();
+      const known = new Map<string, MetricDescription>();
+      for (const matchers of selectors) {
+        const wanted = { matchers, fromMs: untilMs - LOOKBACK_MS, untilMs };
+        await visitSeries(await parts(), wanted, budget, (labels, { series }) => {
+          const found = description(labelValue(labels, METRIC_NAME), series.table);
+          if (found !== undefined) known.set(found.name, found);
+          return 0;
+        });
+      }
+      return [...known.values()];
+    },
+    newest: async function* (selectors, budget = ownBudget()) {
+      yield* newestLines((await store()).newest(), selectors, clock, budget);
+    },
+    answer: async function* ({ leaf, steps }, budget = ownBudget()) {
+      const { matchers, fold, apply } = leaf;
+      const count = apply === 'samples' ? 0 : stepCount(steps);
+      const fromMs = steps.startMs - Math.max(leaf.rangeMs, LOOKBACK_MS);
+      const wanted = { matchers, fromMs, untilMs: steps.endMs, apply };
+      const heldBefore = budget.heldBytes;
+      const found = await findSeries(await parts(), wanted, budget, (series) => {
+        if (fold === undefined) requireRoom(series, series * count);
+        else if (series * count > FOLDED_LIMIT) throw tooManyValues(FOLDED_LIMIT);
+      });
+      const heldByFound = budget.heldBytes;
+      const groups = new Map<string, LeafSeries>();
+      for await (const stored of storedSeries(found, count, budget)) {
+        const series = await answerInTurns(leaf, steps, stored, budget);
+        if (fold === undefined) yield series;
+        else foldInto(groups, fold, series);
+        requireRoom(groups.size, groups.size * count);
+        budget.holdOnly(heldByFound + 8 * groups.size * count);
+      }
+      if (groups.size > 0) yield [...groups.values()];
+      budget.holdOnly(heldBefore);
+    },
+  };
+}

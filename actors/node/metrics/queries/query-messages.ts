@@ -1,0 +1,97 @@
+// What peers ask each other about series, and how the answer is sent. Pure.
+//
+//   asker: a question --> answers, a few series at a time --> `end`, or `refused` with what the asker can do
+
+import { z } from 'zod';
+import { FOLDS } from '../../../promql/leaf.ts';
+import type { LeafFunction, LeafSeries } from '../../../promql/leaf.ts';
+import { rangeFunctions } from '../../../promql/range-functions.ts';
+
+const matcher = z.object({
+  label: z.string(),
+  operator: z.enum(['=', '!=', '=~', '!~']),
+  value: z.string(),
+});
+const selectors = z.array(z.array(matcher));
+const time = z.number().finite();
+
+const PLAIN: readonly unknown[] = ['newest', 'newest_time', 'samples'];
+/** A later release may know more functions. */
+const isKnown = (name: unknown): boolean =>
+  PLAIN.includes(name) || (typeof name === 'string' && Object.hasOwn(rangeFunctions, name));
+
+const leafQuestion = z.object({
+  leaf: z.object({
+    matchers: z.array(matcher),
+    apply: z.custom<LeafFunction>(isKnown, 'this function is not known here'),
+    rangeMs: time.nonnegative(),
+    numbers: z.array(z.number().or(z.nan())),
+    fold: z
+      .object({ by: z.enum(FOLDS), labels: z.array(z.string()).readonly(), without: z.boolean() })
+      .optional(),
+  }),
+  steps: z.object({ startMs: time, endMs: time, stepMs: time.nonnegative() }),
+});
+
+export const seriesQuestion = z.discriminatedUnion('type', [
+  z.object({ type: z.literal('answer'), questions: z.array(leafQuestion) }),
+  z.object({
+    type: z.literal('find'),
+    selectors,
+    fromMs: time,
+    untilMs: time,
+    only: z.string().optional(),
+  }),
+  z.object({ type: z.literal('describe'), selectors }),
+  z.object({ type: z.literal('newest'), selectors }),
+]);
+export type SeriesQuestion = z.infer<typeof seriesQuestion>;
+
+/** The header of the stream. Peers of release 0.2 send an empty one. */
+export const seriesHeader = z.object({ user: z.string().optional() });
+
+const labels = z.array(z.string());
+const bytes = z.instanceof(Uint8Array);
+
+export const seriesAnswer = z.union([
+  z.object({
+    /** Which question this answers. */
+    question: z.number().int().nonnegative(),
+    series: z.array(z.object({ labels, values: bytes, times: bytes.optional() })),
+  }),
+  z.object({ labels: z.array(labels) }),
+  z.object({
+    metrics: z.array(
+      z.object({
+        name: z.string(),
+        type: z.enum(['counter', 'gauge', 'histogram', 'summary', 'unknown']),
+        help: z.string(),
+        unit: z.string(),
+      }),
+    ),
+  }),
+  z.object({ lines: z.string() }),
+  z.object({ refused: z.string(), isOverload: z.boolean().optional() }),
+  z.object({ end: z.literal(true) }),
+]);
+export type SeriesAnswer = z.infer<typeof seriesAnswer>;
+export type SentSeries = Extract<SeriesAnswer, { series: unknown }>['series'][number];
+
+const sent = ({ buffer, byteOffset, byteLength }: Float64Array): SentSeries['values'] =>
+  new Uint8Array(buffer as ArrayBuffer, byteOffset, byteLength);
+
+/** A copy, since numbers must begin at a multiple of eight. */
+const received = (bytes: Uint8Array): Float64Array =>
+  new Float64Array(new Uint8Array(bytes.subarray(0, bytes.length & ~7)).buffer);
+
+export const sentSeries = ({ labels, values, times }: LeafSeries): SentSeries => ({
+  labels: [...labels],
+  values: sent(values),
+  ...(times !== undefined && { times: sent(times) }),
+});
+
+export const receivedSeries = ({ labels, values, times }: SentSeries): LeafSeries => ({
+  labels,
+  values: received(values),
+  ...(times !== undefined && { times: received(times) }),
+});

@@ -1,0 +1,93 @@
+// Answers a query about the series of this peer, in messages of a bounded size.
+
+import type { Duplex } from 'node:stream';
+import { talkOver } from '../../../../mesh/index.ts';
+import { labelBytes } from '../../../promql/query-budget.ts';
+import type { QueryBudget } from '../../../promql/query-budget.ts';
+import { OverloadError, QuestionError } from '../../../promql/query-error.ts';
+import type { PeerAnswers } from './local-results.ts';
+import { sentSeries, seriesQuestion } from './query-messages.ts';
+import type { SeriesAnswer, SeriesQuestion } from './query-messages.ts';
+
+/** About how long a message is. */
+const MESSAGE_BYTES = 256 * 1024;
+
+/** A message has a limit, and series of many steps reach it soon. */
+function* inMessages<T>(all: readonly T[], bytesOf: (one: T) => number): Generator<T[]> {
+  let [part, bytes]: [T[], number] = [[], 0];
+  for (const one of all) {
+    part.push(one);
+    bytes += bytesOf(one);
+    if (bytes < MESSAGE_BYTES) continue;
+    yield part;
+    [part, bytes] = [[], 0];
+  }
+  if (part.length > 0) yield part;
+}
+
+/** What a peer says to a question, part by part. */
+export async function* answersTo(
+  answers: PeerAnswers,
+  question: SeriesQuestion,
+  budget: QueryBudget,
+): AsyncGenerator<SeriesAnswer> {
+  switch (question.type) {
+    case 'answer':
+      for (const [at, one] of question.questions.entries()) {
+        for await (const series of answers.answer(one, budget)) {
+          for (const some of inMessages(
+            series,
+            ({ labels, values }) => labelBytes(labels) / 2 + 16 * values.length,
+          )) {
+            yield { question: at, series: some.map(sentSeries) };
+          }
+        }
+      }
+      return;
+    case 'find':
+      for (const some of inMessages(
+        await answers.find(
+          question.selectors,
+          question.fromMs,
+          question.untilMs,
+          question.only,
+          budget,
+        ),
+        (labels) => labelBytes(labels) / 2,
+      )) {
+        await budget.spend(MESSAGE_BYTES / 4);
+        yield { labels: some.map((labels) => [...labels]) };
+      }
+      return;
+    case 'describe':
+      for (const some of inMessages(
+        await answers.describe(question.selectors, budget),
+        ({ name, help, unit }) => labelBytes([name, help, unit]) / 2,
+      )) {
+        yield { metrics: some };
+      }
+      return;
+    case 'newest':
+      for await (const lines of answers.newest(question.selectors, budget)) yield { lines };
+  }
+}
+
+export async function serve(
+  answers: PeerAnswers,
+  stream: Duplex,
+  budget: QueryBudget,
+): Promise<void> {
+  const talk = talkOver(stream);
+  try {
+    for await (const question of talk.hear(seriesQuestion)) {
+      for await (const answer of answersTo(answers, question, budget)) await talk.say(answer);
+      break;
+    }
+    await talk.say({ end: true } satisfies SeriesAnswer);
+  } catch (error) {
+    if (!(error instanceof QuestionError)) throw error;
+    const isOverload = error instanceof OverloadError;
+    await talk.say({ refused: error.message, isOverload } satisfies SeriesAnswer);
+  }
+  talk.end();
+}

@@ -1,0 +1,121 @@
+// Tells all peers at once which pods here are not ready, until the log says the same. Such a hint only removes endpoints.
+// After a start, nobody leads connections here until it is known which pods run.
+
+import { UNREADY_LIMIT } from '../../../../mesh/index.ts';
+import type { Mesh } from '../../../../mesh/index.ts';
+import type { Actor, Context } from '../../../../runtime/index.ts';
+import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
+import { isPodServed } from '../../../objects/routing/service-slices.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
+
+/** The most pods in the report. Beyond that, the oldest are dropped, and only the log reports them. */
+const PAUSED_LIMIT = 1_024;
+
+/** A pod that is never heard of, as when it was deleted meanwhile, must not keep all others from their work. */
+const START_LIMIT_MS = 10_000;
+
+export interface EndpointHealthOptions {
+  /** The name of this peer's Node. */
+  readonly node: string;
+  readonly view: Pick<ObjectView, 'listLeadingTo' | 'podsOnNode' | 'watch'>;
+  readonly mesh: Pick<Mesh, 'setFacts'>;
+  /** Resolves when the view is up to date after a start. Before, it may lack pods. */
+  readonly current: Promise<unknown>;
+  /** Resolves when the container engine has told which pods it has. Until then, all of them may be gone. */
+  readonly engine: Promise<unknown>;
+}
+
+export type EndpointHealthMessage =
+  /** A pod on this peer is ready, or is not. */
+  | { readonly type: 'serves'; readonly uid: string; readonly isServing: boolean }
+  | { readonly type: 'current' }
+  | { readonly type: 'listed' }
+  | { readonly type: 'started' }
+  /** The slices with these pods have changed. */
+  | { readonly type: 'slices-changed'; readonly uids: readonly string[] };
+
+interface EndpointHealthState extends EndpointHealthOptions {
+  /** This peer's pods that are not ready, the newest last, and whether they are still ready according to the log. */
+  readonly paused: Map<string, boolean>;
+  /** The pods that were heard of since the start; undefined once others know which run. */
+  heard: Set<string> | undefined;
+  isViewCurrent: boolean;
+  readonly stop: () => void;
+}
+
+export const endpointHealthActor: Actor<
+  EndpointHealthMessage,
+  EndpointHealthState,
+  EndpointHealthOptions
+> = {
+  start: (options, ctx) => {
+    const paused: EndpointHealthState['paused'] = new Map();
+    const stop = options.view.watch(['EndpointSlice'], ({ object, previous }) => {
+      const uids = [object, previous].flatMap(podsOf).filter((uid) => paused.has(uid));
+      if (uids.length > 0) ctx.self.tell({ type: 'slices-changed', uids });
+    });
+    ctx.run(
+      () => options.engine,
+      () => ({ type: 'listed' }),
+    );
+    ctx.run(
+      () => options.current,
+      () => ({ type: 'current' }),
+    );
+    return { ...options, paused, heard: new Set(), isViewCurrent: false, stop };
+  },
+  receive: (state, message, ctx) => {
+    const { paused, view, mesh } = state;
+    if (message.type === 'started') {
+      state.heard = undefined;
+      mesh.setFacts({ isStarting: undefined });
+      return state;
+    }
+    if (message.type === 'listed') {
+      if (state.heard !== undefined) ctx.after('limit', START_LIMIT_MS, { type: 'started' });
+      return state;
+    }
+    if (message.type === 'current') {
+      state.isViewCurrent = true;
+      tellStarted(state, ctx);
+      return state;
+    }
+    if (message.type === 'serves') {
+      const { uid, isServing } = message;
+      if (state.heard?.has(uid) === false) {
+        state.heard.add(uid);
+        tellStarted(state, ctx);
+      }
+      if (isServing === !paused.has(uid)) return state;
+      paused.delete(uid);
+      if (!isServing) paused.set(uid, isPodServed(view, uid));
+      for (const oldest of paused.keys()) {
+        if (paused.size <= PAUSED_LIMIT) break;
+        paused.delete(oldest);
+      }
+    } else {
+      for (const uid of message.uids) if (paused.has(uid)) paused.set(uid, isPodServed(view, uid));
+    }
+    const unready = [...paused].filter(([, isContradicted]) => isContradicted).map(([uid]) => uid);
+    const told = unready.sort().slice(0, UNREADY_LIMIT);
+    mesh.setFacts({ unready: told.length === 0 ? undefined : told });
+    return state;
+  },
+  stopped: ({ stop }) => stop(),
+};
+
+const podsOf = (slice: ObjectChange['object']): readonly string[] =>
+  ((slice as Stored<'EndpointSlice'> | undefined)?.endpoints ?? []).flatMap(
+    ({ targetRef }) => targetRef?.uid ?? [],
+  );
+
+/** Once all pods here that are behind a Service were heard of. What is told of the last one is told first. */
+function tellStarted(
+  { heard, isViewCurrent, view, node }: EndpointHealthState,
+  ctx: Context<EndpointHealthMessage>,
+): void {
+  if (heard === undefined || !isViewCurrent) return;
+  const isUnheard = ({ metadata }: Stored<'Pod'>): boolean =>
+    !heard.has(metadata?.uid ?? '') && isPodServed(view, metadata?.uid ?? '');
+  if (!view.podsOnNode(node).some(isUnheard)) ctx.after('started', 0, { type: 'started' });
+}

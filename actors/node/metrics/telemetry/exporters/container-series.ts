@@ -1,0 +1,65 @@
+// What containers use, under the names of cAdvisor. Pure.
+
+import type { Stored } from '../../../../kinds/kinds.ts';
+import type { Labels, MetricFamily, Sample } from '../peer/metric-family.ts';
+
+/** What a driver measures of a running container. */
+export interface MeasuredContainer {
+  readonly podUid: string;
+  readonly name: string;
+  readonly cpuMs: number;
+  readonly memoryBytes: number;
+  readonly diskBytes?: number;
+  readonly pids?: number;
+}
+
+export function containerSeries(
+  measured: readonly MeasuredContainer[],
+  pods: readonly Stored<'Pod'>[],
+): readonly MetricFamily[] {
+  const byUid = new Map(pods.map((pod) => [pod.metadata?.uid, pod]));
+  const known = measured.flatMap((container): readonly (readonly [Labels, MeasuredContainer])[] => {
+    const pod = byUid.get(container.podUid);
+    if (pod === undefined) return [];
+    const { namespace = '', name = '' } = pod.metadata ?? {};
+    const { containers = [], initContainers = [] } = pod.spec ?? {};
+    const image = [...containers, ...initContainers].find(
+      (one) => one.name === container.name,
+    )?.image;
+    const labels = { namespace, pod: name, container: container.name, image: image ?? '' };
+    return [[labels, container]];
+  });
+  const family = (
+    name: string,
+    help: string,
+    type: MetricFamily['type'],
+    valueOf: (container: MeasuredContainer) => number | undefined,
+    more: Labels = {},
+  ): MetricFamily => ({
+    name: `container_${name}`,
+    help,
+    type,
+    samples: known.flatMap(([labels, container]): readonly Sample[] => {
+      const value = valueOf(container);
+      return value === undefined ? [] : [{ labels: { ...labels, ...more }, value }];
+    }),
+  });
+  return [
+    family('cpu_usage_seconds_total', 'CPU time.', 'counter', ({ cpuMs }) => cpuMs / 1_000, {
+      cpu: 'total',
+    }),
+    family(
+      'memory_working_set_bytes',
+      'Memory without cache that can be freed.',
+      'gauge',
+      ({ memoryBytes }) => memoryBytes,
+    ),
+    family(
+      'fs_usage_bytes',
+      'What the container has written outside of its volumes.',
+      'gauge',
+      ({ diskBytes }) => diskBytes,
+    ),
+    family('processes', 'Processes of the container.', 'gauge', ({ pids }) => pids),
+  ];
+}

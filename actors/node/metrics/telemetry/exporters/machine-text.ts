@@ -1,0 +1,241 @@
+// Reads what Linux tells of a machine in /proc, and names it as Prometheus' node exporter does. Pure.
+
+import type { MetricFamily, Sample } from '../peer/metric-family.ts';
+
+/** The texts of the files in /proc. Those that are missing are empty. */
+export interface MachineTexts {
+  readonly stat: string;
+  readonly meminfo: string;
+  readonly loadavg: string;
+  readonly diskstats: string;
+  readonly netDev: string;
+  readonly vmstat: string;
+}
+
+/** The kernel's unit of CPU time is the same on all machines. */
+const TICKS_A_SECOND = 100;
+const SECTOR_BYTES = 512;
+/** The most disks and network interfaces. */
+const DEVICES_LIMIT = 64;
+
+const MODES = ['user', 'nice', 'system', 'idle', 'iowait', 'irq', 'softirq', 'steal'];
+/** In the order of their columns, from the fourth on; the others are not told. */
+const DISK_COLUMNS: readonly (readonly [number, string, string, number])[] = [
+  [3, 'reads_completed_total', 'Reads.', 1],
+  [5, 'read_bytes_total', 'Bytes read.', SECTOR_BYTES],
+  [7, 'writes_completed_total', 'Writes.', 1],
+  [9, 'written_bytes_total', 'Bytes written.', SECTOR_BYTES],
+  [12, 'io_time_seconds_total', 'Time with work to do.', 0.001],
+];
+const NETWORK_COLUMNS: readonly (readonly [number, string])[] = [
+  [0, 'receive_bytes_total'],
+  [1, 'receive_packets_total'],
+  [2, 'receive_errs_total'],
+  [3, 'receive_drop_total'],
+  [8, 'transmit_bytes_total'],
+  [9, 'transmit_packets_total'],
+  [10, 'transmit_errs_total'],
+  [11, 'transmit_drop_total'],
+];
+const MEMORY = [
+  'MemTotal',
+  'MemFree',
+  'MemAvailable',
+  'Buffers',
+  'Cached',
+  'SwapTotal',
+  'SwapFree',
+];
+/** Disks as a whole, and not their parts, nor what only shows other files as disks. */
+const DISK = /^(sd[a-z]+|vd[a-z]+|xvd[a-z]+|hd[a-z]+|nvme\d+n\d+|mmcblk\d+|drbd\d+|md\d+)$/;
+/** Ends of pods' interfaces, which come and go. */
+const POD_INTERFACE = /^(veth|cali|lxc|tap)/;
+
+const family = (
+  type: MetricFamily['type'],
+  name: string,
+  help: string,
+  samples: readonly Sample[],
+): MetricFamily => ({ name: `node_${name}`, help, type, samples });
+
+const wordsOf = (text: string): readonly (readonly string[])[] =>
+  text
+    .split('\n')
+    .map((line) => line.trim().split(/\s+/))
+    .filter(([first]) => first !== '');
+
+const valueIn = (text: string, name: string): number | undefined => {
+  const [, value] = new RegExp(`^${name}:?\\s+(\\d+)`, 'm').exec(text) ?? [];
+  return value === undefined ? undefined : Number(value);
+};
+
+/** A file system on a disk of this machine. */
+export interface MountedDisk {
+  readonly device: string;
+  readonly mountpoint: string;
+  readonly fstype: string;
+}
+
+/** Each disk once, and the root in any case. File systems of other machines are left out: who asks them may wait for ever. */
+export function mountedDisks(mounts: string): readonly MountedDisk[] {
+  const disks = new Map<string, MountedDisk>();
+  for (const [device = '', mountpoint = '', fstype = ''] of wordsOf(mounts)) {
+    // Behind /dev/fuse is a program, which may not answer either.
+    const isDisk = (device.startsWith('/dev/') && device !== '/dev/fuse') || mountpoint === '/';
+    if (isDisk && !disks.has(device)) disks.set(device, { device, mountpoint, fstype });
+  }
+  return [...disks.values()].slice(0, DEVICES_LIMIT);
+}
+
+/** The volume of a claim that a pod here uses. */
+export interface UsedClaim {
+  readonly namespace: string;
+  readonly claim: string;
+  readonly path: string;
+}
+
+/** File systems of other machines, by their type. */
+const DISTANT = /^(nfs|cifs|smb|ceph|9p|fuse|glusterfs|afs)/;
+
+/**
+ * Those on disks of this machine, with the path where the disk is mounted. Who asks a server that is away may wait for
+ * ever, and so may who looks into a directory of a disk that stands still. Its root is always in memory.
+ */
+export function nearClaims(mounts: string, claims: readonly UsedClaim[]): readonly UsedClaim[] {
+  const places = wordsOf(mounts).map(([, path = '', type = '']) => ({ path, type }));
+  return claims.flatMap((claim) => {
+    const { path } = claim;
+    const above = places.filter((one) => `${path}/`.startsWith(`${one.path}/`) || one.path === '/');
+    const nearest = above.reduce((a, b) => (b.path.length >= a.path.length ? b : a), above[0]!);
+    const isNear = nearest !== undefined && !DISTANT.test(nearest.type);
+    return isNear ? [{ ...claim, path: nearest.path }] : [];
+  });
+}
+
+export interface ClaimRoom extends UsedClaim, Omit<DiskRoom, keyof MountedDisk> {}
+
+const CLAIM_ROOM: readonly (readonly [string, string, (room: ClaimRoom) => number])[] = [
+  ['capacity_bytes', 'Size of the file system.', ({ sizeBytes }) => sizeBytes],
+  ['available_bytes', 'What is free.', ({ availableBytes }) => availableBytes],
+  ['used_bytes', 'What is used.', ({ sizeBytes, freeBytes }) => sizeBytes - freeBytes],
+  ['inodes', 'Files that it can have.', ({ files }) => files],
+  ['inodes_free', 'Files that can still be made.', ({ filesFree }) => filesFree],
+];
+
+/** Named as a kubelet does it. */
+export const claimSeries = (rooms: readonly ClaimRoom[]): readonly MetricFamily[] =>
+  CLAIM_ROOM.map(([name, help, valueOf]) => ({
+    name: `kubelet_volume_stats_${name}`,
+    help,
+    type: 'gauge',
+    samples: rooms.map((room) => ({
+      labels: { namespace: room.namespace, persistentvolumeclaim: room.claim },
+      value: valueOf(room),
+    })),
+  }));
+
+export interface DiskRoom extends MountedDisk {
+  readonly sizeBytes: number;
+  readonly freeBytes: number;
+  readonly availableBytes: number;
+  readonly files: number;
+  readonly filesFree: number;
+}
+
+const ROOM: readonly (readonly [string, string, (disk: DiskRoom) => number])[] = [
+  ['size_bytes', 'Size of the file system.', ({ sizeBytes }) => sizeBytes],
+  ['free_bytes', 'What is free.', ({ freeBytes }) => freeBytes],
+  ['avail_bytes', 'What is free for users other than root.', (disk) => disk.availableBytes],
+  ['files', 'Files that it can have.', ({ files }) => files],
+  ['files_free', 'Files that can still be made.', ({ filesFree }) => filesFree],
+];
+
+export const diskSeries = (disks: readonly DiskRoom[]): readonly MetricFamily[] =>
+  ROOM.map(([name, help, valueOf]) =>
+    family(
+      'gauge',
+      `filesystem_${name}`,
+      help,
+      disks.map((disk) => {
+        const { device, mountpoint, fstype } = disk;
+        return { labels: { device, mountpoint, fstype }, value: valueOf(disk) };
+      }),
+    ),
+  );
+
+const single = (value: number | undefined, times = 1): readonly Sample[] =>
+  value === undefined ? [] : [{ value: value * times }];
+
+export function machineSeries(texts: MachineTexts): readonly MetricFamily[] {
+  const cpus = wordsOf(texts.stat).filter(([name]) => /^cpu\d+$/.test(name!));
+  const disks = wordsOf(texts.diskstats)
+    .filter((words) => DISK.test(words[2] ?? ''))
+    .slice(0, DEVICES_LIMIT);
+  const interfaces = texts.netDev
+    .split('\n')
+    .flatMap((line) => {
+      const [, device, counts] = /^\s*([^:\s]+):\s*(.*)$/.exec(line) ?? [];
+      if (device === undefined || POD_INTERFACE.test(device)) return [];
+      return [{ device, counts: counts!.trim().split(/\s+/).map(Number) }];
+    })
+    .slice(0, DEVICES_LIMIT);
+  const [, ...loads] = /^(\S+) (\S+) (\S+) /.exec(texts.loadavg) ?? [];
+  return [
+    family(
+      'counter',
+      'cpu_seconds_total',
+      'CPU time of each processor by what it did.',
+      cpus.flatMap(([cpu = '', ...ticks]) =>
+        MODES.map((mode, at) => ({
+          labels: { cpu: cpu.slice(3), mode },
+          value: Number(ticks[at] ?? 0) / TICKS_A_SECOND,
+        })),
+      ),
+    ),
+    ...MEMORY.map((name) =>
+      family(
+        'gauge',
+        `memory_${name}_bytes`,
+        `${name} as /proc/meminfo tells it.`,
+        single(valueIn(texts.meminfo, name), 1_024),
+      ),
+    ),
+    ...loads.map((load, at) =>
+      family('gauge', ['load1', 'load5', 'load15'][at]!, 'Load.', single(Number(load))),
+    ),
+    ...DISK_COLUMNS.map(([column, name, help, unit]) =>
+      family(
+        'counter',
+        `disk_${name}`,
+        help,
+        disks.map((words) => ({
+          labels: { device: words[2]! },
+          value: Number(words[column]) * unit,
+        })),
+      ),
+    ),
+    ...NETWORK_COLUMNS.map(([column, name]) =>
+      family(
+        'counter',
+        `network_${name}`,
+        'What went over the interface.',
+        interfaces.map(({ device, counts }) => ({
+          labels: { device },
+          value: counts[column] ?? 0,
+        })),
+      ),
+    ),
+    family(
+      'counter',
+      'vmstat_oom_kill',
+      'Processes that were killed because memory was short.',
+      single(valueIn(texts.vmstat, 'oom_kill')),
+    ),
+    family(
+      'gauge',
+      'boot_time_seconds',
+      'When the machine started, since the Unix epoch.',
+      single(valueIn(texts.stat, 'btime')),
+    ),
+  ].filter(({ samples }) => samples.length > 0);
+}

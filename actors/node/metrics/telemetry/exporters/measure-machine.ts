@@ -1,0 +1,75 @@
+// Reads what this machine has done and what room it has: an adapter over /proc, which only Linux has.
+
+import { readFile, statfs } from 'node:fs/promises';
+import { totalmem } from 'node:os';
+import type { MetricFamily } from '../peer/metric-family.ts';
+import { single } from '../peer/metric-family.ts';
+import {
+  claimSeries,
+  diskSeries,
+  machineSeries,
+  mountedDisks,
+  nearClaims,
+} from './machine-text.ts';
+import type { DiskRoom, MountedDisk, UsedClaim } from './machine-text.ts';
+
+const read = (name: string): Promise<string> => readFile(`/proc/${name}`, 'latin1').catch(() => '');
+
+type Room = Omit<DiskRoom, keyof MountedDisk>;
+
+/** Undefined for what was just taken away, or what this user may not see. */
+async function roomAt(path: string): Promise<Room | undefined> {
+  try {
+    const { bsize, blocks, bfree, bavail, files, ffree } = await statfs(path);
+    return {
+      sizeBytes: blocks * bsize,
+      freeBytes: bfree * bsize,
+      availableBytes: bavail * bsize,
+      files,
+      filesFree: ffree,
+    };
+  } catch {
+    return undefined;
+  }
+}
+
+async function withRoom<T>(
+  places: readonly T[],
+  pathOf: (place: T) => string,
+): Promise<readonly (T & Room)[]> {
+  const rooms = await Promise.all(places.map((place) => roomAt(pathOf(place))));
+  return places.flatMap((place, at) => {
+    const room = rooms[at];
+    return room === undefined ? [] : [{ ...place, ...room }];
+  });
+}
+
+/** What room the volumes of these claims have. */
+export async function measureClaims(
+  claims: readonly UsedClaim[],
+): Promise<readonly MetricFamily[]> {
+  if (claims.length === 0) return [];
+  return claimSeries(
+    await withRoom(nearClaims(await read('self/mounts'), claims), ({ path }) => path),
+  );
+}
+
+export async function measureMachine(): Promise<readonly MetricFamily[]> {
+  const [stat, meminfo, loadavg, diskstats, netDev, vmstat, mounts] = await Promise.all([
+    read('stat'),
+    read('meminfo'),
+    read('loadavg'),
+    read('diskstats'),
+    read('net/dev'),
+    read('vmstat'),
+    read('self/mounts'),
+  ]);
+  if (meminfo === '') {
+    return [single('gauge', 'node_memory_MemTotal_bytes', 'Memory of the machine.', totalmem())];
+  }
+  const disks = await withRoom(mountedDisks(mounts), ({ mountpoint }) => mountpoint);
+  return [
+    ...machineSeries({ stat, meminfo, loadavg, diskstats, netDev, vmstat }),
+    ...diskSeries(disks),
+  ];
+}

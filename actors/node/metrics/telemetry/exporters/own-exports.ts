@@ -1,0 +1,89 @@
+// All that a peer measures itself, as if exporters of these names ran here. So dashboards that were made for them work.
+
+import type { Clock } from '../../../../../runtime/index.ts';
+import type { MachineState } from '../../../../objects/containers/machine-state.ts';
+import { uidOfNamespace } from '../../../../objects/namespace-uid.ts';
+import type { ObjectView } from '../../../../objects/objects.ts';
+import { labelsOf, NAMESPACE_UID } from '../../../../promql/labels.ts';
+import type { Labels } from '../../../../promql/labels.ts';
+import { printMetrics } from '../peer/metric-family.ts';
+import type { MetricFamily, Sample } from '../peer/metric-family.ts';
+import type { UsageSample } from '../usage-report.ts';
+import { containerSeries } from './container-series.ts';
+import type { MeasuredContainer } from './container-series.ts';
+import type { UsedClaim } from './machine-text.ts';
+import { nodeSeries } from './node-series.ts';
+import { podSeries } from './pod-series.ts';
+import { zoneSeries } from './zone-series.ts';
+
+export interface OwnExportsParts {
+  readonly node: string;
+  readonly view: Pick<ObjectView, 'get' | 'list' | 'podsOnNode'>;
+  readonly readMachine: () => Promise<MachineState>;
+  readonly readContainers: () => Promise<readonly MeasuredContainer[]>;
+  readonly measureMachine: () => Promise<readonly MetricFamily[]>;
+  readonly measureClaims: (claims: readonly UsedClaim[]) => Promise<readonly MetricFamily[]>;
+  readonly claimsInUse: () => readonly UsedClaim[];
+  /** Whether this peer tells what concerns no node. */
+  readonly tellsZone: () => boolean;
+  /** This peer's own metrics, as text. */
+  readonly printPeer: () => string;
+  /** Told of what was measured, so that it need not be done twice. */
+  readonly tellUsage: (sample: UsageSample) => void;
+  readonly clock: Clock;
+}
+
+interface OwnExport {
+  readonly key: string;
+  readonly labels: Labels;
+  readonly text: string;
+}
+
+export function createOwnExports(parts: OwnExportsParts): () => Promise<readonly OwnExport[]> {
+  const { node, view, clock } = parts;
+  const exported = (job: string, text: string, path = '/metrics'): OwnExport => ({
+    key: `${job}${path}`,
+    labels: labelsOf([
+      ['job', job],
+      ['metrics_path', path],
+      ['instance', node],
+      ['node', node],
+    ]),
+    text,
+  });
+  const withUid = (sample: Sample): Sample => {
+    const namespace = sample.labels?.['namespace'];
+    const uid = namespace === undefined ? '' : uidOfNamespace(view, namespace);
+    return uid === '' ? sample : { ...sample, labels: { ...sample.labels, [NAMESPACE_UID]: uid } };
+  };
+  const printed = (families: readonly MetricFamily[]): string =>
+    printMetrics(families.map((family) => ({ ...family, samples: family.samples.map(withUid) })));
+  return async () => {
+    const [machine, containers, machineFamilies, claims] = await Promise.all([
+      parts.readMachine(),
+      parts.readContainers(),
+      parts.measureMachine(),
+      parts.measureClaims(parts.claimsInUse()),
+    ]);
+    const memoryBytes = machine.memoryBytes - machine.memoryAvailableBytes;
+    parts.tellUsage({
+      atMs: clock.monotonicMs(),
+      machine: { cpuMs: machine.cpuMs, memoryBytes },
+      containers,
+    });
+    const pods = view.podsOnNode(node);
+    const known = view.get('Node', '', node);
+    const states = [
+      ...podSeries(pods),
+      ...(known === undefined ? [] : nodeSeries(known)),
+      ...(parts.tellsZone() ? zoneSeries(view) : []),
+    ];
+    return [
+      exported('apiserver', parts.printPeer()),
+      exported('node-exporter', printMetrics(machineFamilies)),
+      exported('kube-state-metrics', printed(states)),
+      exported('kubelet', printed(claims)),
+      exported('kubelet', printed(containerSeries(containers, pods)), '/metrics/cadvisor'),
+    ];
+  };
+}

@@ -1,0 +1,130 @@
+// What the zone knows of workloads, claims and autoscalers, under the names of kube-state-metrics. One peer tells it for all. Pure.
+
+import type { KindName, Stored } from '../../../../kinds/kinds.ts';
+import { quantityUnits } from '../../../../values/quantity.ts';
+import type { ObjectView } from '../../../../objects/objects.ts';
+import type { Labels, MetricFamily, Sample } from '../peer/metric-family.ts';
+
+/** Of each kind. Further ones are left out, because one peer has to keep them all. */
+const OBJECTS_LIMIT = 2_000;
+
+type Told<K extends KindName> = readonly [
+  name: string,
+  help: string,
+  read: (object: Stored<K>) => number | undefined | readonly Sample[],
+];
+
+/** The label that names the object, and what is told of it. */
+interface ToldKind<K extends KindName> {
+  readonly kind: K;
+  readonly label: string;
+  readonly series: readonly Told<K>[];
+}
+
+const told = <K extends KindName>(
+  kind: K,
+  label: string,
+  series: readonly Told<K>[],
+): ToldKind<K> => ({ kind, label, series });
+
+const phases = (all: readonly string[], present: string | undefined): readonly Sample[] =>
+  all.map((phase) => ({ labels: { phase }, value: phase === present ? 1 : 0 }));
+
+const deployments = told('Deployment', 'deployment', [
+  ['spec_replicas', 'Wanted pods.', ({ spec }) => spec?.replicas],
+  ['status_replicas', 'Pods.', ({ status }) => status?.replicas ?? 0],
+  ['status_replicas_available', 'Pods that serve.', ({ status }) => status?.availableReplicas ?? 0],
+  ['status_replicas_updated', 'Pods as wanted now.', ({ status }) => status?.updatedReplicas ?? 0],
+  ['metadata_generation', 'Version of what is wanted.', ({ metadata }) => metadata?.generation],
+  [
+    'status_observed_generation',
+    'Version that was taken up.',
+    ({ status }) => status?.observedGeneration,
+  ],
+]);
+
+const statefulSets = told('StatefulSet', 'statefulset', [
+  ['replicas', 'Wanted pods.', ({ spec }) => spec?.replicas],
+  ['status_replicas', 'Pods.', ({ status }) => status?.replicas ?? 0],
+  ['status_replicas_ready', 'Pods that are ready.', ({ status }) => status?.readyReplicas ?? 0],
+  ['status_replicas_updated', 'Pods as wanted now.', ({ status }) => status?.updatedReplicas ?? 0],
+]);
+
+const daemonSets = told('DaemonSet', 'daemonset', [
+  [
+    'status_desired_number_scheduled',
+    'Nodes that should run a pod.',
+    ({ status }) => status?.desiredNumberScheduled,
+  ],
+  [
+    'status_current_number_scheduled',
+    'Those of them that do.',
+    ({ status }) => status?.currentNumberScheduled,
+  ],
+  ['status_number_ready', 'Nodes whose pod is ready.', ({ status }) => status?.numberReady],
+  [
+    'status_number_unavailable',
+    'Nodes whose pod does not serve.',
+    ({ status }) => status?.numberUnavailable ?? 0,
+  ],
+]);
+
+const jobs = told('Job', 'job_name', [
+  ['status_active', 'Pods that run.', ({ status }) => status?.active ?? 0],
+  ['status_succeeded', 'Pods that succeeded.', ({ status }) => status?.succeeded ?? 0],
+  ['status_failed', 'Pods that failed.', ({ status }) => status?.failed ?? 0],
+]);
+
+const autoscalers = told('HorizontalPodAutoscaler', 'horizontalpodautoscaler', [
+  ['spec_min_replicas', 'The fewest pods.', ({ spec }) => spec?.minReplicas ?? 1],
+  ['spec_max_replicas', 'The most pods.', ({ spec }) => spec?.maxReplicas],
+  ['status_current_replicas', 'Pods.', ({ status }) => status?.currentReplicas ?? 0],
+  ['status_desired_replicas', 'Pods that are needed.', ({ status }) => status?.desiredReplicas],
+]);
+
+const claims = told('PersistentVolumeClaim', 'persistentvolumeclaim', [
+  [
+    'status_phase',
+    'Whether the claim is in this phase.',
+    ({ status }) => phases(['Pending', 'Bound', 'Lost'], status?.phase),
+  ],
+  [
+    'resource_requests_storage_bytes',
+    'What the claim asks for.',
+    ({ spec }) => quantityUnits(spec?.resources?.requests?.['storage']),
+  ],
+]);
+
+function seriesOf<K extends KindName>(
+  view: Pick<ObjectView, 'list'>,
+  { kind, label, series }: ToldKind<K>,
+): readonly MetricFamily[] {
+  const prefix = label === 'job_name' ? 'job' : label;
+  const objects = view.list(kind).slice(0, OBJECTS_LIMIT);
+  const labelsOf = ({ metadata }: { readonly metadata?: Stored<'Pod'>['metadata'] }): Labels => ({
+    namespace: metadata?.namespace ?? '',
+    [label]: metadata?.name ?? '',
+  });
+  return series.map(([name, help, read]) => ({
+    name: `kube_${prefix}_${name}`,
+    help,
+    type: 'gauge',
+    samples: objects.flatMap((object): readonly Sample[] => {
+      const said = read(object);
+      const labels = labelsOf(object);
+      if (said === undefined) return [];
+      if (typeof said === 'number') return [{ labels, value: said }];
+      return said.map((sample) => ({ ...sample, labels: { ...labels, ...sample.labels } }));
+    }),
+  }));
+}
+
+export const zoneSeries = (view: Pick<ObjectView, 'list'>): readonly MetricFamily[] =>
+  [
+    ...seriesOf(view, deployments),
+    ...seriesOf(view, statefulSets),
+    ...seriesOf(view, daemonSets),
+    ...seriesOf(view, jobs),
+    ...seriesOf(view, autoscalers),
+    ...seriesOf(view, claims),
+  ].filter(({ samples }) => samples.length > 0);

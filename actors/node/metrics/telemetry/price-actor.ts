@@ -1,0 +1,57 @@
+// Keeps the price of this machine on its Node as a file of the machine says it, for prices that change by the hour.
+
+import { unreachable } from '../../../../runtime/index.ts';
+import type { Actor, Context, Result } from '../../../../runtime/index.ts';
+import { PRICE_KEY } from '../../../objects/scheduling/node-price.ts';
+import type { Objects } from '../../../objects/objects.ts';
+
+const READ_EVERY_MS = 60_000;
+
+export interface PriceOptions {
+  readonly name: string;
+  readonly objects: Pick<Objects, 'view' | 'write'>;
+  readonly read: () => Promise<Result<string>>;
+}
+
+type PriceMessage =
+  | { readonly type: 'look' }
+  | { readonly type: 'read'; readonly outcome: Result<string> }
+  | { readonly type: 'written'; readonly outcome: Result<unknown> };
+
+function write({ name, objects }: PriceOptions, price: string, ctx: Context<PriceMessage>): void {
+  const node = objects.view.get('Node', '', name);
+  if (node === undefined || node.metadata?.annotations?.[PRICE_KEY] === price) return;
+  const annotations = { ...node.metadata?.annotations, [PRICE_KEY]: price };
+  const object = { ...node, metadata: { ...node.metadata, annotations } };
+  ctx.run(
+    () => objects.write([{ type: 'update', kind: 'Node', object }]),
+    (outcome) => ({ type: 'written', outcome }),
+  );
+}
+
+/** While the file cannot be read, the last price stays. */
+export const priceActor: Actor<PriceMessage, PriceOptions, PriceOptions> = {
+  start: (options, ctx) => {
+    ctx.self.tell({ type: 'look' });
+    return options;
+  },
+  receive: (options, message, ctx) => {
+    const warn = ({ message: why }: Error): void =>
+      ctx.log.warn('the price of this machine is not renewed', { why });
+    switch (message.type) {
+      case 'look':
+        ctx.after('look', READ_EVERY_MS, { type: 'look' });
+        ctx.run(options.read, (outcome) => ({ type: 'read', outcome }));
+        return options;
+      case 'read':
+        if (message.outcome.ok) write(options, message.outcome.value, ctx);
+        else warn(message.outcome.error);
+        return options;
+      case 'written':
+        if (!message.outcome.ok) warn(message.outcome.error);
+        return options;
+      default:
+        return unreachable(message);
+    }
+  },
+};

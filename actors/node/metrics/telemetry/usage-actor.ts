@@ -1,0 +1,134 @@
+// Samples the resource use of this node and its pods, and answers those who ask. Nothing is sent unasked.
+//
+//   every 30 s --> sample          a request --> fresh? --- yes --> answered
+//                                                   \-- no --> sample --> answered
+
+import { doorOf, ok, question } from '../../../../runtime/index.ts';
+import type { Actor, ActorRef, Context, Result, Protocol } from '../../../../runtime/index.ts';
+import type { MachineState } from '../../../objects/containers/machine-state.ts';
+import { usageBetween } from './usage-report.ts';
+import type { UsageReport, UsageSample } from './usage-report.ts';
+
+const SAMPLE_MS = 30_000;
+/** The most age of an answer. A shorter measurement would mostly show random peaks. */
+export const FRESH_MS = 5_000;
+/** Who tells samples does so this often, give or take a little. Meanwhile none are taken here. */
+const TOLD_MS = SAMPLE_MS + 10_000;
+/** The time until the second sample, since a single one shows no use. */
+const SECOND_MS = 1_000;
+/** The most waiting questions; further ones get no answer. */
+const WAITING_LIMIT = 1_000;
+
+interface UsageQuestion {
+  readonly type: 'usage';
+  readonly replyTo: ActorRef<UsageReport>;
+}
+
+export const usageProtocol: Protocol<UsageQuestion> = {
+  path: 'usage',
+  lane: 'control',
+  messages: { usage: { faultOf: question() } },
+};
+
+export type UsageMessage =
+  | UsageQuestion
+  /** Somebody else on this peer has looked, and it need not be done twice. */
+  | { readonly type: 'told'; readonly sample: UsageSample }
+  | { readonly type: 'sample' }
+  | { readonly type: 'sampled'; readonly outcome: Result<UsageSample> };
+
+export interface UsageOptions {
+  readonly readMachine: () => Promise<MachineState>;
+  readonly readContainers: () => Promise<UsageSample['containers']>;
+}
+
+interface UsageState extends UsageOptions {
+  readonly newest: UsageSample | undefined;
+  readonly usage: Omit<UsageReport, 'ageMs'> | undefined;
+  readonly isSampling: boolean;
+  readonly waiting: readonly ActorRef<UsageReport>[];
+}
+
+type Doing = Context<UsageMessage>;
+
+export const usageActor: Actor<UsageMessage, UsageState, UsageOptions> = {
+  ...doorOf(usageProtocol),
+  start: (options, ctx) => {
+    ctx.self.tell({ type: 'sample' });
+    return { ...options, newest: undefined, usage: undefined, isSampling: false, waiting: [] };
+  },
+  receive: (state, message, ctx) => {
+    switch (message.type) {
+      case 'sample':
+        return sample(state, ctx);
+      case 'sampled':
+        return sampled(state, message.outcome, ctx);
+      case 'told':
+        return told(state, message.sample, ctx);
+      case 'usage':
+        return asked(state, message.replyTo, ctx);
+    }
+  },
+};
+
+function sample(state: UsageState, ctx: Doing): UsageState {
+  if (state.isSampling) return state;
+  ctx.run(
+    async (): Promise<UsageSample> => {
+      const [machine, containers] = await Promise.all([
+        state.readMachine(),
+        state.readContainers(),
+      ]);
+      const memoryBytes = machine.memoryBytes - machine.memoryAvailableBytes;
+      const atMs = ctx.clock.monotonicMs();
+      return { atMs, machine: { cpuMs: machine.cpuMs, memoryBytes }, containers };
+    },
+    (outcome) => ({ type: 'sampled', outcome }),
+  );
+  return { ...state, isSampling: true };
+}
+
+function sampled(state: UsageState, outcome: Result<UsageSample>, ctx: Doing): UsageState {
+  const { newest, waiting } = state;
+  const isFirst = newest === undefined;
+  ctx.after('sample', isFirst && outcome.ok ? SECOND_MS : SAMPLE_MS, { type: 'sample' });
+  if (!outcome.ok) {
+    ctx.log.warn('what pods use cannot be read', { why: outcome.error.message });
+    return { ...state, isSampling: false, waiting: [] };
+  }
+  const looked = { ...state, newest: outcome.value, isSampling: false };
+  if (isFirst) return looked;
+  const next = { ...looked, usage: usageBetween(newest, outcome.value), waiting: [] };
+  for (const replyTo of waiting) answer(next, replyTo, ctx);
+  return next;
+}
+
+function told(state: UsageState, sample: UsageSample, ctx: Doing): UsageState {
+  const { newest, isSampling } = state;
+  if (isSampling || (newest !== undefined && sample.atMs - newest.atMs < SECOND_MS)) return state;
+  const next = sampled(state, ok(sample), ctx);
+  if (newest !== undefined) ctx.after('sample', TOLD_MS, { type: 'sample' });
+  return next;
+}
+
+function asked(state: UsageState, replyTo: ActorRef<UsageReport>, ctx: Doing): UsageState {
+  const { newest, usage, waiting } = state;
+  const isFresh = newest !== undefined && ctx.clock.monotonicMs() - newest.atMs < FRESH_MS;
+  if (isFresh && usage !== undefined) {
+    answer(state, replyTo, ctx);
+    return state;
+  }
+  if (waiting.length >= WAITING_LIMIT) return state;
+  const next = { ...state, waiting: [...waiting, replyTo] };
+  // The second sample follows the first automatically.
+  return isFresh ? next : sample(next, ctx);
+}
+
+function answer(
+  { newest, usage }: UsageState,
+  replyTo: ActorRef<UsageReport>,
+  { clock }: Doing,
+): void {
+  if (newest === undefined || usage === undefined) return;
+  replyTo.tell({ ...usage, ageMs: clock.monotonicMs() - newest.atMs });
+}

@@ -1,0 +1,82 @@
+// Collects the resource use of nodes and pods from their peers when somebody asks, and caches it for a moment.
+
+import type { Mesh } from '../../../../mesh/index.ts';
+import { createSingleFlight, formatAddress } from '../../../../runtime/index.ts';
+import type { ActorRef, ActorSystem, Clock } from '../../../../runtime/index.ts';
+import type { NodeUsage, UsageCollection } from '../../../objects/metrics/node-usage.ts';
+import { FRESH_MS, usageProtocol } from './usage-actor.ts';
+import { readUsageReport } from './usage-report.ts';
+import type { UsageReport } from './usage-report.ts';
+
+/** The time limit for an answer, with a link that must be opened and a new sample. */
+const ANSWER_LIMIT_MS = 3_000;
+/** The most peers asked at once; in a large cluster most links must first be opened. */
+const ASKED_LIMIT = 64;
+
+type ContainerUsage = UsageReport['containers'][number];
+
+export interface CollectionParts {
+  readonly system: Pick<ActorSystem, 'ask' | 'ref'>;
+  readonly mesh: Pick<Mesh, 'memberNamed'>;
+  readonly clock: Clock;
+}
+
+interface Question {
+  readonly replyTo: ActorRef<UsageReport>;
+  readonly type: 'usage';
+}
+
+export function createUsageCollection({ system, mesh, clock }: CollectionParts): UsageCollection {
+  const known = new Map<string, { readonly untilMs: number; readonly usage: NodeUsage }>();
+  const asking = createSingleFlight<NodeUsage | undefined>();
+
+  const ask = async (node: string): Promise<NodeUsage | undefined> => {
+    const member = mesh.memberNamed(node);
+    if (member === undefined || member.status === 'dead') return undefined;
+    const ref = system.ref<Question>(
+      formatAddress({ peer: member.peer, path: usageProtocol.path }),
+    );
+    const answer = await system.ask<Question, UsageReport>(
+      ref,
+      (replyTo) => ({ type: 'usage', replyTo }),
+      ANSWER_LIMIT_MS,
+    );
+    const report = answer.ok ? readUsageReport(answer.value) : undefined;
+    if (report === undefined) return undefined;
+    const usage = nodeUsage(report, clock.wallMs() - report.ageMs);
+    known.set(node, { untilMs: clock.monotonicMs() + FRESH_MS - report.ageMs, usage });
+    return usage;
+  };
+  /** Concurrent callers share one question. */
+  const usageOf = (node: string): Promise<NodeUsage | undefined> => {
+    const kept = known.get(node);
+    return kept === undefined ? asking(node, () => ask(node)) : Promise.resolve(kept.usage);
+  };
+
+  return {
+    of: async (nodes) => {
+      const nowMs = clock.monotonicMs();
+      for (const [node, { untilMs }] of known) if (untilMs <= nowMs) known.delete(node);
+      const found = new Map<string, NodeUsage>();
+      const left = [...new Set(nodes)];
+      const askInTurn = async (): Promise<void> => {
+        for (let node = left.pop(); node !== undefined; node = left.pop()) {
+          const usage = await usageOf(node);
+          if (usage !== undefined) found.set(node, usage);
+        }
+      };
+      await Promise.all(Array.from({ length: ASKED_LIMIT }, askInTurn));
+      return found;
+    },
+  };
+}
+
+function nodeUsage({ windowMs, node, containers }: UsageReport, takenAtMs: number): NodeUsage {
+  const pods = new Map<string, ContainerUsage[]>();
+  for (const container of containers) {
+    const others = pods.get(container.podUid);
+    if (others === undefined) pods.set(container.podUid, [container]);
+    else others.push(container);
+  }
+  return { takenAtMs, windowMs, node, pods };
+}

@@ -1,0 +1,46 @@
+// The actor that tells the kernel which machines answer for names while this peer is down.
+
+import type { Actor } from '../../../../runtime/index.ts';
+import type { PacketRules } from '../nftables/ruleset.ts';
+import { tunnelAddress } from '../pod-network/route-plan.ts';
+import type { PodWays } from '../pod-network/pod-paths.ts';
+import { nameChanges } from './dns-rules.ts';
+
+export interface NameReliefOptions {
+  /** The name of this peer's Node. */
+  readonly node: string;
+  /** Of the cluster's DNS server. */
+  readonly address: string;
+  readonly ways: PodWays;
+  readonly rules: PacketRules;
+}
+
+export interface NameReliefMessage {
+  readonly type: 'changed';
+}
+
+interface NameReliefState extends NameReliefOptions {
+  readonly stop: () => void;
+}
+
+export const nameReliefActor: Actor<NameReliefMessage, NameReliefState, NameReliefOptions> = {
+  start: (options, ctx) => {
+    const changed = (): void => ctx.self.tell({ type: 'changed' });
+    changed();
+    return { ...options, stop: options.ways.onChange(changed) };
+  },
+  receive: (state) => {
+    const { node, address, ways, rules } = state;
+    // Each machine begins with the next by name, so that one is not asked by all.
+    const sorted = [...ways.lasting()].sort(([a], [b]) => (a < b ? -1 : 1));
+    const after = sorted.filter(([name]) => name > node);
+    const others = [...after, ...sorted.filter(([name]) => name < node)].flatMap(([, ranges]) =>
+      ranges.map(tunnelAddress),
+    );
+    for (const family of ['ip', 'ip6'] as const) {
+      rules.change(family, nameChanges(family, address, others));
+    }
+    return state;
+  },
+  stopped: ({ stop }) => stop(),
+};

@@ -1,0 +1,60 @@
+// The share of names in this peer's tables: questions go to this peer while it listens, and else to another machine's.
+//
+//   pod -> 10.96.0.10:53 --a socket is there--> this peer
+//                        '--none-------------> the tunnel address of another machine, whose peer answers there too
+//
+// The kernel looks for the socket with each new question, so nobody has to notice that a peer ends or is back. Programs in
+// the machine's own network have to wait for their peer: what they send belongs to a socket already.
+
+import type { Family, PacketChange, PacketPart } from '../nftables/ruleset.ts';
+
+/** Questions are spread over so many places; with fewer machines, each has several. */
+const PLACES = 8;
+
+/**
+ * Only the first packet of a flow is led anywhere, and a question from a port that has asked lately belongs to the old flow.
+ * So questions that find no socket have their flows in a zone of their own, and those of both kinds never meet.
+ */
+const UNHEARD_ZONE = 53;
+
+const ADDRESS_SET = 'name-address';
+const OTHERS_MAP = 'other-names';
+
+export const namePackets: PacketPart = {
+  sets: (family) => ({
+    [`set ${ADDRESS_SET}`]: `type ${family === 'ip' ? 'ipv4_addr' : 'ipv6_addr'};`,
+    [`map ${OTHERS_MAP}`]: `typeof numgen random mod ${PLACES} : ${family} daddr;`,
+  }),
+  chains: (family) => ({
+    // A socket for all addresses belongs to another program.
+    'unheard-names': ['socket wildcard 0 return', `ct original zone set ${UNHEARD_ZONE}`],
+    names: [
+      'socket wildcard 0 accept',
+      `dnat ${family} to numgen random mod ${PLACES} map @${OTHERS_MAP}`,
+    ],
+  }),
+  hooks: (family) => ({
+    untracked: [`${family} daddr @${ADDRESS_SET} udp dport 53 jump unheard-names`],
+    arrive: [`${family} daddr @${ADDRESS_SET} meta l4proto { tcp, udp } th dport 53 goto names`],
+  }),
+};
+
+/** `others` are the tunnel addresses of machines that are reached without this peer, the preferred ones first. */
+export function nameChanges(
+  family: Family,
+  address: string,
+  others: readonly string[],
+): readonly PacketChange[] {
+  const isOfFamily = (one: string): boolean => one.includes(':') === (family === 'ip6');
+  const usable = isOfFamily(address) ? others.filter(isOfFamily).slice(0, PLACES) : [];
+  return [
+    ...(isOfFamily(address) ? [{ type: 'element', in: ADDRESS_SET, key: address } as const] : []),
+    ...Array.from({ length: PLACES }, (_, place): PacketChange => {
+      const value = usable[place % usable.length];
+      const at = { in: OTHERS_MAP, key: String(place) };
+      return value === undefined
+        ? { type: 'no-element', ...at }
+        : { type: 'element', ...at, value };
+    }),
+  ];
+}

@@ -1,0 +1,115 @@
+// The DNS server: answers queries for cluster names from this peer's replica, and forwards all others.
+//
+//   query --> cluster name: its records --> a CNAME (ExternalName)? --> resolve that name in the same way
+//         --> other name: query and answer are forwarded unchanged
+
+import type { Answer } from 'dns-packet';
+import { CLUSTER_DOMAIN } from '../../../objects/routing/cluster-addresses.ts';
+import type { ClusterRecord, NameView } from './cluster-records.ts';
+import { recordsAt } from './cluster-records.ts';
+import {
+  answerOf,
+  isTruncated,
+  printQuestion,
+  printReply,
+  RCODE,
+  readQuestion,
+  readReply,
+  startOfAuthority,
+} from './dns-message.ts';
+import type { Asked, Outcome } from './dns-message.ts';
+import type { AnswerQuestion } from './dns-sockets.ts';
+import { addressAsked, isWithin, namesOf } from './reverse-names.ts';
+
+/** The longest chain of aliases. */
+const ALIASES_LIMIT = 8;
+
+export interface NameServerParts {
+  readonly view: NameView;
+  /** The ranges of Services and pods: no other server knows names for these addresses. */
+  readonly ranges: readonly string[];
+  readonly forward: AnswerQuestion;
+}
+
+/** What the cluster knows about a name; undefined for names outside of its domain. */
+interface Found {
+  readonly zone: string;
+  /** Undefined when the name does not exist. */
+  readonly records: readonly ClusterRecord[] | undefined;
+}
+
+function find({ view, ranges }: NameServerParts, name: string): Found | undefined {
+  if (name === CLUSTER_DOMAIN || name.endsWith(`.${CLUSTER_DOMAIN}`)) {
+    const labels = name.split('.').slice(0, -CLUSTER_DOMAIN.split('.').length);
+    return { zone: CLUSTER_DOMAIN, records: recordsAt(labels, view) };
+  }
+  const asked = addressAsked(name);
+  if (asked === undefined) return undefined;
+  const names = namesOf(asked.address, view);
+  if (names === undefined && !isWithin(asked.address, ranges)) return undefined;
+  return { zone: asked.zone, records: names?.map((data) => ({ type: 'PTR', data })) };
+}
+
+export function createNameServer(parts: NameServerParts): AnswerQuestion {
+  const { forward } = parts;
+  /** Asks another server for the target of an alias. */
+  const askAbout = async (name: string, type: Asked['type'], client: string): Promise<Outcome> => {
+    const question = printQuestion(name, type);
+    let reply = await forward(question, true, client);
+    if (reply !== undefined && isTruncated(reply)) reply = await forward(question, false, client);
+    const read = reply === undefined ? undefined : readReply(reply);
+    if (read === undefined) return { rcode: RCODE.failed, answers: [], authorities: [] };
+    return { ...read, authorities: [] };
+  };
+
+  /** Undefined when the name is outside of the cluster's domain. */
+  const resolve = async (
+    { name, type, id }: Asked,
+    client: string,
+  ): Promise<Outcome | undefined> => {
+    const aliases: Answer[] = [];
+    let current = name;
+    while (aliases.length <= ALIASES_LIMIT) {
+      const found = find(parts, current);
+      if (found === undefined) {
+        if (aliases.length === 0) return undefined;
+        const { rcode, answers } = await askAbout(current, type, client);
+        return { rcode, answers: [...aliases, ...answers], authorities: [] };
+      }
+      const { zone, records } = found;
+      const alias = records?.find((record) => record.type === 'CNAME');
+      if (alias !== undefined && type !== 'CNAME') {
+        aliases.push(answerOf(current, alias));
+        current = alias.data.toLowerCase().replace(/\.$/, '');
+        continue;
+      }
+      const wanted = (records ?? []).filter((record) => record.type === type);
+      const isAboutZone = type === 'SOA' && current === zone;
+      const answers = isAboutZone
+        ? [startOfAuthority(zone)]
+        : turned(wanted, id).map((record) => answerOf(current, record));
+      return {
+        rcode: records === undefined ? RCODE.noSuchName : RCODE.ok,
+        answers: [...aliases, ...answers],
+        authorities: answers.length > 0 ? [] : [startOfAuthority(zone)],
+      };
+    }
+    return { rcode: RCODE.failed, answers: [], authorities: [] };
+  };
+
+  return async (question, isDatagram, client) => {
+    const reading = readQuestion(question, isDatagram);
+    if (reading.type === 'refused') return reading.reply;
+    const { asked } = reading;
+    const outcome = await resolve(asked, client);
+    if (outcome !== undefined) return printReply(asked, outcome);
+    const failure: Outcome = { rcode: RCODE.failed, answers: [], authorities: [] };
+    return (await forward(question, isDatagram, client)) ?? printReply(asked, failure);
+  };
+}
+
+/** Rotates the addresses, because many clients use only the first one. */
+function turned<T>(records: readonly T[], by: number): readonly T[] {
+  const first = records.length === 0 ? 0 : by % records.length;
+  return [...records.slice(first), ...records.slice(0, first)];
+}

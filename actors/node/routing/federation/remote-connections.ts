@@ -1,0 +1,62 @@
+// Leads connections from other zones to pods of this one, and never on to a third.
+
+import type { Duplex } from 'node:stream';
+import type { StoreView } from '../../../../consensus/index.ts';
+import type { Mesh } from '../../../../mesh/index.ts';
+import type { Clock, Random } from '../../../../runtime/index.ts';
+import { failed, shuffled, SkeinError } from '../../../../runtime/index.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import type { PodStreams } from '../../../objects/containers/pod-streams.ts';
+import { sharingOf } from '../../../objects/federation/charter.ts';
+import type { Entrances } from '../../../objects/federation/cross-zone-connection.ts';
+import { byAffinity } from '../balancer.ts';
+import { connectToFirst } from '../forwarder.ts';
+import { standingOf } from '../endpoint-health.ts';
+import type { PolicyJudge } from '../policies/policy-evaluator.ts';
+import { routesOf } from '../route-table.ts';
+import type { Outlook, PodEndpoint } from '../route-table.ts';
+import { ledService } from '../services/proxied-services.ts';
+
+export interface GuestOptions {
+  /** The name of this peer. */
+  readonly node: string;
+  readonly records: Pick<StoreView, 'get'>;
+  readonly view: ObjectView;
+  readonly mesh: Pick<Mesh, 'member' | 'memberNamed'>;
+  readonly streams: Pick<PodStreams, 'connect'>;
+  readonly judge?: PolicyJudge;
+  readonly clock: Clock;
+  readonly random: Random;
+}
+
+/** Its pods are not known here, so a client of another zone is somebody outside, whatever its address. */
+const NO_NODE = '';
+
+/** Undefined where the Service is not shared with the zone that asks, or no pod can be reached. */
+export function leadGuests(options: GuestOptions): Entrances['service'] {
+  const { records, view, streams, judge, clock, random } = options;
+  const outlook: Outlook = {
+    node: options.node,
+    isReachable: (node) => standingOf(options, node).isReachable,
+    isDoubted: (node, pod) => standingOf(options, node).unready.includes(pod),
+  };
+  const connectTo = async (pod: PodEndpoint, client: string): ReturnType<PodStreams['connect']> => {
+    const isLet = judge?.mayReach(client, { ...pod, protocol: 'TCP' }, NO_NODE) ?? true;
+    return isLet
+      ? streams.connect({ node: pod.node, uid: pod.podUid }, pod.port)
+      : failed(new SkeinError('forbidden', 'a network policy refuses the connection'));
+  };
+  return async (from, { namespace, service: name, port, client }): Promise<Duplex | undefined> => {
+    const sharing = sharingOf(records, namespace);
+    if (sharing === undefined || ![...sharing.among, sharing.home].includes(from)) return undefined;
+    const led = ledService(view, namespace, name);
+    if (led === undefined) return undefined;
+    const route = routesOf(led.service, led.slices, outlook).find(
+      (one) => one.protocol === 'TCP' && (one.port === port || one.portName === port),
+    );
+    if (route === undefined) return undefined;
+    const pods = route.endpoints.filter((endpoint) => 'podUid' in endpoint);
+    const order = route.isSticky ? byAffinity(pods, client) : shuffled(random, pods);
+    return connectToFirst(order, (pod) => connectTo(pod, client), clock);
+  };
+}

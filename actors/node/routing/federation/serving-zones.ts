@@ -1,0 +1,83 @@
+// Chooses the other zones whose pods may answer for a Service that has none here, nearest first.
+
+import type { Duplex } from 'node:stream';
+import type { Store, StoreView } from '../../../../consensus/index.ts';
+import type { Ties } from '../../../../mesh/index.ts';
+import type { Clock, Result } from '../../../../runtime/index.ts';
+import { watchAlways } from '../../../objects/store/resumable-watch.ts';
+import { charterKey, sharingOf } from '../../../objects/federation/charter.ts';
+import { passTo } from '../../../objects/federation/cross-zone-connection.ts';
+import { countsOf } from '../../../objects/federation/zone-records.ts';
+import type { Route } from '../route-table.ts';
+
+/** How long a zone has to lead to a pod. */
+const PASSAGE_DEADLINE_MS = 1_500;
+/** For how many ports of Services with session affinity it is remembered which zone answers. */
+const STAYS_LIMIT = 10_000;
+
+type Sought = Pick<Route, 'key' | 'namespace' | 'service' | 'port' | 'isSticky'>;
+
+/** A zone that is heard, and how many ready pods of the Service it has told of. */
+export interface ServingZone {
+  readonly name: string;
+  readonly pods: number;
+}
+
+/** Costs nothing until a Service has no pod here. */
+export interface Elsewhere {
+  /** In the order in which to try them. */
+  readonly zones: (route: Sought) => readonly ServingZone[];
+  /** Whether other zones take part in the namespace, and so may have pods for its Services. */
+  readonly isShared: (namespace: string) => boolean;
+  /** Reports that other namespaces may be shared now. Returns a function that stops it. */
+  readonly onShared: (changed: () => void) => () => void;
+  readonly connect: (zone: string, route: Sought, client: string) => Promise<Result<Duplex>>;
+}
+
+/** Pure. */
+export function servingZones(
+  records: Pick<StoreView, 'get'>,
+  zones: ReturnType<Ties['zones']>,
+  { namespace, service }: Pick<Sought, 'namespace' | 'service'>,
+): readonly ServingZone[] {
+  const heard = zones.filter(({ isHeard }) => isHeard);
+  const sharing = heard.length === 0 ? undefined : sharingOf(records, namespace);
+  if (sharing === undefined) return [];
+  const name = { resource: 'services', namespace, name: service } as const;
+  return heard
+    .filter((zone) => sharing.among.includes(zone.name))
+    .map((zone) => ({ ...zone, pods: countsOf(records, zone.name, name)?.ready ?? 0 }))
+    .filter(({ pods }) => pods > 0)
+    .sort((a, b) => (a.roundTripMs ?? Infinity) - (b.roundTripMs ?? Infinity) || 0)
+    .map(({ name: zone, pods }) => ({ name: zone, pods }));
+}
+
+export function createElsewhere(
+  store: Pick<Store, 'view' | 'watch'>,
+  ties: Pick<Ties, 'zones' | 'open'>,
+  clock: Clock,
+): Elsewhere {
+  const { view: records } = store;
+  /** Round trips vary. A Service with session affinity keeps to the zone that answered last while that has pods. */
+  const stays = new Map<string, string>();
+  return {
+    zones: (route) => {
+      const zones = servingZones(records, ties.zones(), route);
+      const stay = zones.find(({ name }) => name === stays.get(route.key));
+      return stay === undefined ? zones : [stay, ...zones.filter((zone) => zone !== stay)];
+    },
+    isShared: (namespace) => sharingOf(records, namespace) !== undefined,
+    onShared: (changed) =>
+      watchAlways(store, charterKey, `${charterKey}\0`, { events: changed, skipped: changed }),
+    connect: async (zone, { key, namespace, service, port, isSticky }, client) => {
+      const passage = { to: 'service', namespace, service, port, client } as const;
+      const reached = await passTo(ties, clock, { zone, passage, withinMs: PASSAGE_DEADLINE_MS });
+      if (reached.ok && isSticky) {
+        stays.delete(key);
+        stays.set(key, zone);
+        if (stays.size > STAYS_LIMIT) stays.delete(stays.keys().next().value!);
+      }
+      return reached;
+    },
+  };
+}

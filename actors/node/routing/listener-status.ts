@@ -1,0 +1,77 @@
+// Shows the API and the status page what this peer serves.
+
+import type { Elsewhere } from './federation/serving-zones.ts';
+import type { Listening } from './proxy-listener.ts';
+import type { FrontSocket } from './proxy-sockets.ts';
+import type { Route, RouteTable } from './route-table.ts';
+import type { Place } from './services/frontends.ts';
+
+/** A Service's port as this peer serves it. */
+export interface Front {
+  readonly namespace: string;
+  readonly service: string;
+  readonly portName: string;
+  readonly port: number;
+  /** HOST:PORT. */
+  readonly address: string;
+  readonly endpoints: number;
+  /** Ready pods in other zones that are heard; absent when there are none. */
+  readonly elsewhere?: number;
+}
+
+/** The state that the API and the status page read. */
+export interface FrontBoard {
+  /** The present state, which is computed when it is read. */
+  readonly fronts: readonly Front[];
+  readonly show: (read: () => readonly Front[]) => void;
+}
+
+export function createFrontBoard(): FrontBoard {
+  let read = (): readonly Front[] => [];
+  return {
+    get fronts() {
+      return read();
+    },
+    show: (shown) => (read = shown),
+  };
+}
+
+export interface OpenSocket {
+  readonly socket: FrontSocket;
+  readonly listening: Listening | undefined;
+}
+
+/** The sockets for connections, and the places that the kernel leads. */
+export function frontsOf(
+  {
+    slots,
+    routes,
+    elsewhere,
+  }: {
+    readonly slots: ReadonlyMap<string, OpenSocket>;
+    readonly routes: RouteTable;
+    readonly elsewhere: Pick<Elsewhere, 'zones'>;
+  },
+  placesOf: (route: Route) => readonly Place[] = () => [],
+): readonly Front[] {
+  const frontAt = (route: Route, address: string): Front => {
+    const { namespace, service, portName, port, endpoints } = route;
+    const away = elsewhere.zones(route).reduce((sum, { pods }) => sum + pods, 0);
+    const front = { namespace, service, portName, port, address, endpoints: endpoints.length };
+    return { ...front, ...(away > 0 && { elsewhere: away }) };
+  };
+  const open = [...slots.values()].flatMap(({ socket, listening }) => {
+    const route = routes.get(socket.routeKey);
+    if (route === undefined || listening === undefined || socket.takes !== 'connections') return [];
+    return [frontAt(route, `${socket.host}:${listening.port}`)];
+  });
+  const led = routes.all().flatMap((route) =>
+    placesOf(route)
+      .filter(({ isNear }) => !isNear)
+      .map(({ address, port }) => frontAt(route, textOf(address, port))),
+  );
+  return [...open, ...led];
+}
+
+const textOf = (host: string, port: number): string =>
+  host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;

@@ -1,0 +1,153 @@
+// Adapter: one kept `nft -i`. Starting a program from a large process takes long, and stops its event loop meanwhile.
+
+import { spawn } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import type { Result } from '../../../../runtime/index.ts';
+import type { PacketProgram } from './nft-port.ts';
+
+/** Longer commands are given in a file, which the program reads faster than its input. */
+const LINE_LIMIT = 4_000;
+/** How long the program may take: a table of 50,000 Services on a busy machine takes some seconds. */
+const ANSWER_LIMIT_MS = 60_000;
+const SAID_LIMIT = 300;
+const FILES = 'skein-packets-';
+/** The program keeps all that it is told, as it would for a person. So it is replaced after so many commands. */
+const COMMANDS_LIMIT = 1_000;
+
+interface Running {
+  readonly child: ChildProcess;
+  /** What it has said since the last question. */
+  said: string;
+  heard: () => void;
+  commands: number;
+}
+
+/** `words` start the program, such as `['nft', '-i']`. */
+export function createNftPacketProgram(words: readonly [string, ...string[]]): PacketProgram {
+  let running: Running | undefined;
+  let directory: string | undefined;
+  let count = 0;
+  removeStrays();
+
+  const start = (): Running => {
+    const [program, ...args] = words;
+    // It would write a history of its commands there.
+    const env = { ...process.env, HOME: '/dev/null' };
+    const child = spawn(program, args, { stdio: ['pipe', 'ignore', 'pipe'], env });
+    const started: Running = { child, said: '', heard: () => undefined, commands: 0 };
+    const ended = (why: string): void => {
+      if (running === started) running = undefined;
+      started.said += why;
+      started.heard();
+    };
+    child.on('error', ({ message }) => ended(message));
+    child.on('close', () => ended(`${words.join(' ')} has ended`));
+    // It has ended, which is told above.
+    child.stdin.on('error', () => undefined);
+    child.stderr.setEncoding('utf8').on('data', (text: string) => {
+      started.said += text;
+      started.heard();
+    });
+    return started;
+  };
+
+  const end = (): void => {
+    running?.child.stdin!.end();
+    running = undefined;
+  };
+  const tidy = (): void => {
+    if (directory !== undefined) rmSync(directory, { recursive: true, force: true });
+    directory = undefined;
+  };
+  /** In a new directory each time, since machines remove old ones. */
+  const inFile = (commands: string): string => {
+    directory = mkdtempSync(join(tmpdir(), `${FILES}${process.pid}-`));
+    const path = join(directory, 'commands');
+    writeFileSync(path, commands);
+    return `include "${path}"`;
+  };
+
+  const write = (commands: string): Promise<Result<void>> =>
+    new Promise((resolve) => {
+      if (running !== undefined && running.commands >= COMMANDS_LIMIT) end();
+      running ??= start();
+      const asked = running;
+      asked.commands++;
+      const isShort = commands.length <= LINE_LIMIT && !commands.includes('\n');
+      const line = isShort ? commands : inFile(commands);
+      // Success is silent. So each command is followed by a word that is none, and its error is the answer.
+      const mark = `end-${count++}`;
+      const answer = new RegExp(`[^\\n]*\\n${mark}\\n[^\\n]*\\n`);
+      asked.said = '';
+      const settle = (why: string): void => {
+        clearTimeout(timer);
+        tidy();
+        asked.heard = () => undefined;
+        const isRefused = why !== '';
+        resolve(isRefused ? failed(new SkeinError('unavailable', shorten(why))) : ok(undefined));
+      };
+      const timer = setTimeout(() => {
+        asked.child.kill('SIGKILL');
+        if (running === asked) running = undefined;
+        settle(`${words.join(' ')} has not answered for ${ANSWER_LIMIT_MS} ms`);
+      }, ANSWER_LIMIT_MS);
+      asked.heard = () => {
+        const at = asked.said.search(answer);
+        if (at >= 0) settle(asked.said.slice(0, at));
+        else if (running !== asked) settle(asked.said);
+      };
+      asked.child.stdin!.write(`${line}\n${mark}\n`);
+    });
+  /** Its answers have no names, so it gets one command at a time. */
+  let last: Promise<unknown> = Promise.resolve();
+  return {
+    write: (commands) => {
+      // A machine without memory or free files starts no program, and may do so later.
+      const written = last
+        .then(() => write(commands))
+        .catch((error: unknown) => {
+          tidy();
+          return failed(asSkeinError(error));
+        });
+      last = written;
+      return written;
+    },
+    close: () => {
+      end();
+      tidy();
+    },
+  };
+}
+
+/** What peers left that were killed while they wrote. The names of their directories say whose they are. */
+function removeStrays(): void {
+  try {
+    for (const name of readdirSync(tmpdir())) {
+      const [, pid] = new RegExp(`^${FILES}(\\d+)-`).exec(name) ?? [];
+      if (pid === undefined || isRunning(Number(pid))) continue;
+      rmSync(join(tmpdir(), name), { recursive: true, force: true });
+    }
+  } catch {
+    // Whoever needs a file there is told.
+  }
+}
+
+function isRunning(pid: number): boolean {
+  try {
+    return process.kill(pid, 0);
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code !== 'ESRCH';
+  }
+}
+
+const shorten = (why: string): string =>
+  why
+    .split('\n')
+    .map((line) => line.trim())
+    .filter((line) => line !== '' && !/^\^+$/.test(line))
+    .join(': ')
+    .slice(0, SAID_LIMIT);

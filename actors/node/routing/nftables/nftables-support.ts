@@ -1,0 +1,85 @@
+// Adapter: what this machine has for packet rules, tried before they are relied on.
+
+import { execFile } from 'node:child_process';
+import { createSocket } from 'node:dgram';
+import { readFileSync } from 'node:fs';
+import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import type { Result } from '../../../../runtime/index.ts';
+import { createShellNetworkLinks } from '../pod-network/shell-network-links.ts';
+import { createKeptShell } from '../services/persistent-shell.ts';
+import { createNftPacketProgram } from './nft-process.ts';
+import type { OpenMachinePackets } from './open-nftables.ts';
+import type { Choosing } from './ruleset.ts';
+
+/** Whoever has this UDP port has the rules of the machine, whatever its zone. */
+const HOLDER = { address: '127.0.0.1', port: 7479 } as const;
+const CHECK_LIMIT_MS = 20_000;
+const SAID_LIMIT = 300;
+
+export const openMachinePackets: OpenMachinePackets = async (choices, log) => {
+  const checked = await firstTaken(choices);
+  if (!checked.ok) return checked;
+  const held = await hold();
+  if (!held.ok) return held;
+  return ok({
+    program: createNftPacketProgram(['nft', '-i']),
+    shell: createKeptShell(createShellNetworkLinks(['sh']), log),
+    choosing: checked.value,
+    hasShortWays: !seesBridges(),
+    release: held.value,
+  });
+};
+
+/** What is wrong with the best choice is told when no other does either. */
+async function firstTaken(choices: ReadonlyMap<Choosing, string>): Promise<Result<Choosing>> {
+  let first: Result<never> | undefined;
+  for (const [choosing, tables] of choices) {
+    const checked = await check(tables);
+    if (checked.ok) return ok(choosing);
+    first ??= checked;
+  }
+  return first ?? failed(new SkeinError('unavailable', 'there are no rules to try'));
+}
+
+/** The kernel looks at the rules as well, and forgets them. */
+const check = (tables: string): Promise<Result<void>> =>
+  new Promise((resolve) => {
+    const refuse = (why: string): void => resolve(failed(new SkeinError('unavailable', why)));
+    const child = execFile(
+      'nft',
+      ['-c', '-f', '-'],
+      { timeout: CHECK_LIMIT_MS },
+      (error, _, said) => {
+        if (error === null) resolve(ok(undefined));
+        else if (error.code === 'ENOENT') refuse('there is no program nft: install nftables');
+        else {
+          const why = (said === '' ? error.message : said).slice(0, SAID_LIMIT);
+          refuse(`nft or the kernel does not know the rules, update them: ${why}`);
+        }
+      },
+    );
+    child.stdin!.on('error', () => undefined);
+    child.stdin!.end(tables);
+  });
+
+const hold = (): Promise<Result<() => void>> =>
+  new Promise((resolve) => {
+    const socket = createSocket('udp4');
+    socket.on('error', ({ message }) => {
+      const why = `another peer of this machine has the kernel's rules, of this zone or another: ${message}`;
+      resolve(failed(new SkeinError('conflict', why)));
+    });
+    socket.bind({ ...HOLDER, exclusive: true }, () => {
+      socket.unref();
+      resolve(ok(() => void socket.close()));
+    });
+  });
+
+/** With the module br_netfilter, NAT applies between the ports of a bridge as well. */
+function seesBridges(): boolean {
+  try {
+    return readFileSync('/proc/sys/net/bridge/bridge-nf-call-iptables', 'latin1').trim() === '1';
+  } catch {
+    return false;
+  }
+}

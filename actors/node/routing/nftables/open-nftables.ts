@@ -1,0 +1,101 @@
+// Finds out whether this machine takes packet rules, and starts to keep them there.
+
+import type { ZoneNetwork } from '../../../objects/routing/zone-network.ts';
+import { createSingleFlight } from '../../../../runtime/index.ts';
+import type { Clock, Logger, Result } from '../../../../runtime/index.ts';
+import type { MachineShell } from '../services/machine-shell.ts';
+import { familyOf } from '../services/frontends.ts';
+import { LEAVE_FIREWALL, openFirewall } from './firewall-openings.ts';
+import type { PacketProgram } from './nft-port.ts';
+import type { Choosing } from './ruleset.ts';
+import { packetParts } from './rule-sections.ts';
+import { createPacketTable } from './table-state.ts';
+import { createPacketWriter } from './ruleset-writer.ts';
+import type { PacketWriter } from './ruleset-writer.ts';
+
+/** The machine's side of packet rules. */
+export interface MachinePackets {
+  readonly program: PacketProgram;
+  readonly shell: MachineShell;
+  /** The first choice that the machine takes. */
+  readonly choosing: Choosing;
+  /** Whether the kernel does not see what goes from port to port of a bridge. */
+  readonly hasShortWays: boolean;
+  /** Lets another peer of this machine have the rules. */
+  readonly release: () => void;
+}
+
+/** Tries the tables of each choice, the best first, but does not load them. Errors say what to do. */
+export type OpenMachinePackets = (
+  choices: ReadonlyMap<Choosing, string>,
+  log: Logger,
+) => Promise<Result<MachinePackets>>;
+
+export interface OpenedPackets extends Pick<MachinePackets, 'shell' | 'hasShortWays' | 'choosing'> {
+  readonly rules: PacketWriter;
+  /** Leaves nothing of this peer in the kernel. */
+  readonly remove: () => Promise<void>;
+  readonly close: () => void;
+}
+
+/**
+ * Undefined where Services go through this process instead, which is logged with the reason. `settings` are read anew
+ * each time, since users may change them.
+ */
+export async function openPackets(
+  open: OpenMachinePackets,
+  settings: () => ZoneNetwork,
+  clock: Clock,
+  log: Logger,
+): Promise<OpenedPackets | undefined> {
+  const network = settings();
+  const families = [...new Set([...network.services, ...network.pods].map(familyOf))];
+  const choices = (['numbers', 'clients'] as const).map((choosing) => {
+    const tables = families.map((family) => createPacketTable(family, packetParts, choosing));
+    return [choosing, tables.map((table) => table.whole()).join('')] as const;
+  });
+  const opened = await open(new Map(choices), log);
+  if (!opened.ok) {
+    log.warn('Services pass through this peer, not through the kernel', {
+      why: opened.error.message,
+    });
+    return undefined;
+  }
+  const { program, shell, hasShortWays, choosing, release } = opened.value;
+  const keepOpen = async (): Promise<void> => {
+    const said = await shell.ask(openFirewall(settings()));
+    const chains = new Set(said.match(/^(?:FORWARD|INPUT)$/gm));
+    if (chains.size > 0) {
+      log.info(
+        'the firewall of this machine lets packets of pods and Services through from now on',
+        {
+          chains: [...chains].join(' and '),
+        },
+      );
+    }
+  };
+  // Docker closes a machine when it starts, which may be at any time.
+  const once = createSingleFlight<void>();
+  const onLook = (): void => void once('firewall', keepOpen);
+  const rules = createPacketWriter({
+    program,
+    parts: packetParts,
+    families,
+    clock,
+    log,
+    choosing,
+    ask: shell.ask,
+    onLook,
+  });
+  await keepOpen();
+  const close = (): void => {
+    rules.close();
+    shell.close();
+    release();
+  };
+  const remove = async (): Promise<void> => {
+    await rules.remove();
+    await shell.ask(LEAVE_FIREWALL);
+  };
+  return { shell, hasShortWays, choosing, rules, remove, close };
+}

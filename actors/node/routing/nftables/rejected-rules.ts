@@ -1,0 +1,83 @@
+// Finds what the kernel refuses of a table, by filling another one that no packet meets: all at once, then each half.
+
+import type { PacketProgram } from './nft-port.ts';
+import { elementCommands, ownerOf, printElement, printTable } from './table-content.ts';
+import type { NamedSet } from './table-content.ts';
+
+export interface Refused {
+  /** A chain, or whoever has elements: `chain only-tcp-1`, `default/web:80`. */
+  readonly name: string;
+  readonly why: string;
+}
+
+/** A table to be filled step by step. */
+export interface TrialTable {
+  /** Replaces an earlier trial by one with all sets and chains, but nothing in them that may be refused. */
+  readonly begin: string;
+  /** What can be left out by itself. The rules of chains come before the elements that lead there. */
+  readonly names: readonly string[];
+  readonly fill: (names: readonly string[]) => string;
+  readonly end: string;
+}
+
+export const chainNamed = (name: string): string => `chain ${name}`;
+
+/** `fixed` are the chains that were tried before, without those at hooks: so no packet comes here. */
+export function trialTable(
+  at: string,
+  sets: ReadonlyMap<string, NamedSet>,
+  fixed: readonly (readonly [string, readonly string[]])[],
+  chains: ReadonlyMap<string, readonly string[]>,
+): TrialTable {
+  const empty = [...sets].map(([name, set]) => [name, { ...set, elements: new Map() }] as const);
+  const unfilled = [...chains.keys()].map((name) => [name, []] as const);
+  const rules = new Map([...chains].map(([name, all]) => [chainNamed(name), { name, all }]));
+  const elements = new Map<string, (readonly [string, string])[]>();
+  for (const [set, { elements: all }] of sets) {
+    for (const [key, element] of all) {
+      const owner = ownerOf(set, key, element.of);
+      const own = elements.get(owner) ?? [];
+      own.push([set, printElement(key, element)]);
+      elements.set(owner, own);
+    }
+  }
+  const fill = (names: readonly string[]): string => {
+    const bySet = new Map<string, string[]>();
+    for (const [set, text] of names.flatMap((name) => elements.get(name) ?? [])) {
+      const texts = bySet.get(set) ?? [];
+      texts.push(text);
+      bySet.set(set, texts);
+    }
+    const wanted = names.flatMap((name) => rules.get(name) ?? []);
+    return [
+      ...wanted.flatMap(({ name, all }) => all.map((rule) => `add rule ${at} ${name} ${rule}`)),
+      ...[...bySet].flatMap(([set, texts]) => elementCommands('add', at, set, texts)),
+    ].join('; ');
+  };
+  return {
+    begin: printTable(at, empty, [...fixed, ...unfilled]),
+    names: [...rules.keys(), ...elements.keys()],
+    fill,
+    end: `delete table ${at}`,
+  };
+}
+
+/** None when nothing can be tried now, so that a program without memory condemns nobody. */
+export async function findRefused(
+  program: Pick<PacketProgram, 'write'>,
+  { begin, names: all, fill, end }: TrialTable,
+): Promise<readonly Refused[]> {
+  const refusedAmong = async (names: readonly string[]): Promise<readonly Refused[]> => {
+    const commands = fill(names);
+    const written = commands === '' || (await program.write(commands));
+    if (written === true || written.ok) return [];
+    if (names.length === 1) return [{ name: names[0]!, why: written.error.message }];
+    const half = names.length >> 1;
+    const first = await refusedAmong(names.slice(0, half));
+    return [...first, ...(await refusedAmong(names.slice(half)))];
+  };
+  const begun = await program.write(begin);
+  const refused = begun.ok ? await refusedAmong(all) : [];
+  const ended = await program.write(end);
+  return ended.ok ? refused : [];
+}

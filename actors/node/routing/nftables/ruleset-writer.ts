@@ -1,0 +1,200 @@
+// Keeps the kernel's rules as the parts of routing want them: changes only, and everything anew when that fails.
+
+import { ok } from '../../../../runtime/index.ts';
+import type { Clock, Logger, Result, Timer } from '../../../../runtime/index.ts';
+import { createFirstWrite } from './first-write.ts';
+import type { PacketProgram } from './nft-port.ts';
+import type { Choosing, Family, PacketPart, PacketRules } from './ruleset.ts';
+import { createPacketTable } from './table-state.ts';
+import { findRefused } from './rejected-rules.ts';
+
+/** How often the table is looked for, since other programs may remove all rules of a machine. */
+const LOOK_MS = 5_000;
+/** The content of the tables is compared at most this often, and listing them takes at most this share of the time. */
+const COMPARE_INTERVAL_MS = 30_000;
+const COMPARE_TIME_SHARE = 0.005;
+/** Of what is left out at once, so many are told in the log. */
+const TOLD_LIMIT = 10;
+
+export interface PacketWriter extends PacketRules {
+  /** Ends the program; the rules stay. */
+  readonly close: () => void;
+  /** Removes the tables, for a peer that leaves its zone. */
+  readonly remove: () => Promise<unknown>;
+}
+
+export interface PacketWriterOptions {
+  readonly program: PacketProgram;
+  readonly parts: readonly PacketPart[];
+  readonly families: readonly Family[];
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly choosing?: Choosing;
+  /** What a command of a shell prints. Without it, the kernel forgets clients when a table is written anew. */
+  readonly ask?: (command: string) => Promise<string>;
+  /** Called with each look at the table, for whoever has to look at other rules. */
+  readonly onLook?: () => void;
+}
+
+export function createPacketWriter(options: PacketWriterOptions): PacketWriter {
+  const { program, parts, families, clock, log, choosing, ask, onLook } = options;
+  const tables = new Map(
+    families.map((family) => [family, createPacketTable(family, parts, choosing)]),
+  );
+  const all = [...tables.values()];
+  const firstWrite = createFirstWrite(clock, log);
+  let first: Promise<void> | undefined;
+  let isLoaded = false;
+  let isWriting = false;
+  let hasFailed = false;
+  let isClosed = false;
+  let waiting: ((result: Result<void>) => void)[] = [];
+  let timer: Timer | undefined;
+  /** Counts transactions, since a listing says nothing if one came in between. */
+  let transactions = 0;
+  let compareAtMs = 0;
+  let listed: { readonly transactions: number; readonly checksum: string } | undefined;
+
+  const later = (delayMs: number): void => {
+    timer?.cancel();
+    timer = clock.setTimer(delayMs, () => void look());
+  };
+
+  const areThere = async (): Promise<boolean> =>
+    (await program.write(all.map(({ look }) => look).join('; '))).ok;
+
+  /** What is told before the first write is part of it. */
+  const begin = (): void => void (first ??= firstWrite.due(areThere).then(write));
+
+  /** One wrong element must not keep all others from the kernel. Gives whether something is left out now. */
+  const leaveOutRefused = async (): Promise<boolean> => {
+    const found = [];
+    for (const table of all) {
+      const refused = await findRefused(program, table.trial());
+      table.leaveOut(refused.map(({ name }) => name));
+      found.push(...refused);
+    }
+    for (const { name, why } of found.slice(0, TOLD_LIMIT)) {
+      const remedy = 'it is left out until it changes';
+      log.warn('the kernel refuses a rule for packets', { of: name, why, remedy });
+    }
+    if (found.length > TOLD_LIMIT) log.warn('the kernel refuses more rules', { all: found.length });
+    return found.length > 0;
+  };
+
+  /** Only the kernel knows which client stays where. Should it refuse to learn that again, all else counts more. */
+  const writeWhole = async (): Promise<Result<void>> => {
+    const said = await Promise.all(
+      all.map(async (table) => {
+        const command = table.recall();
+        return command === undefined || ask === undefined ? '' : ask(command);
+      }),
+    );
+    // A program that has ended would start once more.
+    if (isClosed) return ok(undefined);
+    const written = await program.write(all.map((table, i) => table.whole(said[i])).join(''));
+    if (written.ok || said.every((text) => text === '')) return written;
+    return program.write(all.map((table) => table.whole()).join(''));
+  };
+
+  /** Writes until nothing is left, then tells all who wait. */
+  const write = async (): Promise<void> => {
+    if (isWriting || isClosed) return;
+    isWriting = true;
+    let outcome: Result<void> = ok(undefined);
+    while (!isClosed) {
+      const isWhole = !isLoaded;
+      const commands = isWhole ? '' : all.flatMap((table) => table.changes()).join('; ');
+      if (!isWhole && commands === '') break;
+      transactions++;
+      const written = await (isWhole ? writeWhole() : program.write(commands));
+      isLoaded = written.ok;
+      if (written.ok) {
+        if (hasFailed) log.info('the rules for packets are in the kernel again');
+        hasFailed = false;
+        continue;
+      }
+      const why = written.error.message;
+      if (!isWhole) {
+        log.info('rules for packets are written anew, because a change failed', { why });
+        continue;
+      }
+      if (await leaveOutRefused()) continue;
+      if (!hasFailed) log.warn('the kernel does not take the rules for packets yet', { why });
+      hasFailed = true;
+      outcome = written;
+      break;
+    }
+    isWriting = false;
+    const told = waiting;
+    waiting = [];
+    for (const tell of told) tell(outcome);
+    if (!isClosed) later(LOOK_MS);
+  };
+
+  /** Lists the tables, without holding up writes, and replaces them if another program has changed them. */
+  const compare = async (): Promise<void> => {
+    const [beganMs, before] = [clock.monotonicMs(), transactions];
+    if (ask === undefined || isClosed || !isLoaded || isWriting || beganMs < compareAtMs) return;
+    compareAtMs = Infinity;
+    const found = [];
+    for (const { command, read } of all.map((table) => table.check()))
+      found.push(read(await ask(command)));
+    compareAtMs =
+      beganMs + Math.max(COMPARE_INTERVAL_MS, (clock.monotonicMs() - beganMs) / COMPARE_TIME_SHARE);
+    if (transactions !== before || isWriting || found.includes(undefined)) return;
+    const drifted = found.flatMap((table) => table?.drifted ?? []);
+    const checksum = found.map((table) => table?.checksum).join();
+    const isChanged = listed?.transactions === transactions && listed.checksum !== checksum;
+    listed = { transactions, checksum };
+    if (drifted.length === 0 && !isChanged) return;
+    log.warn('another program has changed the nftables rules; restoring them', {
+      changed: drifted.slice(0, TOLD_LIMIT).join(', '),
+    });
+    isLoaded = false;
+    await write();
+  };
+
+  /** Sees whether the table is still there, removes what nothing leads to, and tries again what failed. */
+  const look = async (): Promise<void> => {
+    if (isClosed || isWriting) return;
+    onLook?.();
+    if (isLoaded) {
+      isWriting = true;
+      for (const table of all) {
+        const commands = table.leftovers();
+        if (commands.length > 0) transactions++;
+        if (commands.length > 0 && (await program.write(commands.join('; '))).ok) table.swept();
+      }
+      isLoaded = await areThere();
+      if (!isLoaded) log.warn('another program has removed the rules for packets: written anew');
+      isWriting = false;
+    }
+    await write();
+    await compare();
+  };
+
+  return {
+    change: (family, changes) => {
+      tables.get(family)?.change(changes);
+      if (isLoaded) void Promise.resolve().then(write);
+      else begin();
+    },
+    expect: firstWrite.expect,
+    settled: () =>
+      new Promise((resolve) => {
+        waiting.push(resolve);
+        if (isLoaded || hasFailed) void write();
+        else begin();
+      }),
+    remove: async () => {
+      isClosed = true;
+      await program.write(all.map((table) => table.removal).join('; '));
+    },
+    close: () => {
+      isClosed = true;
+      timer?.cancel();
+      program.close();
+    },
+  };
+}

@@ -1,0 +1,55 @@
+// What the kernel and its rules should know of this machine's network of pods and of the other machines. Pure.
+
+import type { ZoneNetwork } from '../../../objects/routing/zone-network.ts';
+import type { KnownWays } from './known-paths.ts';
+import type { Losses } from './lost-machines.ts';
+import { linksOf, machineEntries, portsOf } from './overlay-links.ts';
+import type { MachineLinks } from './overlay-links.ts';
+import type { LinkEntries } from './network-links.ts';
+import { areOnLan } from './remote-machines.ts';
+import type { KnownMachine } from './remote-machines.ts';
+import { elementsOf } from './pod-elements.ts';
+import type { PacketElements } from './pod-elements.ts';
+import { podRoutes } from './route-plan.ts';
+import { wirePeers } from './wireguard-peers.ts';
+
+export interface MachineKnowledge {
+  readonly machine: MachineLinks;
+  readonly network: ZoneNetwork;
+  readonly known: Pick<KnownWays, 'to' | 'wireHost'>;
+  readonly losses: Pick<Losses, 'gone'>;
+}
+
+/** `left` is kept from an earlier life. */
+export function wantedOf(
+  { machine, network, known, losses }: MachineKnowledge,
+  machines: readonly KnownMachine[],
+  left: LinkEntries,
+  nowMs: number,
+): { readonly entries: LinkEntries; readonly elements: PacketElements } {
+  const { own, zone, lanAddress, wireKey } = machine;
+  const ports = portsOf(network.podPort);
+  const others = machines.map(({ node, peer, ranges, address = '' }) => ({
+    node,
+    ranges,
+    way: known.to(peer),
+    ...(lanAddress !== undefined && areOnLan(lanAddress, address) && { lanAddress: address }),
+  }));
+  const wired = machines.flatMap(({ peer, key, ranges }) =>
+    wireKey === undefined || key === undefined ? [] : [{ key, ranges, host: known.wireHost(peer) }],
+  );
+  const entries = new Map([
+    ...left,
+    ...machineEntries(machine),
+    ...wirePeers(wired, ports.wire),
+    ...podRoutes(own, others, linksOf(machine)),
+  ]);
+  const elements = elementsOf({
+    own,
+    zone,
+    gone: losses.gone(nowMs).flatMap(({ ranges }) => ranges),
+    members: others.flatMap(({ lanAddress: member }) => member ?? []),
+    lanPort: lanAddress === undefined ? undefined : ports.lan,
+  });
+  return { entries, elements };
+}

@@ -1,0 +1,152 @@
+// Carries frames between the pods of machines that have no other way, over encrypted streams of the mesh.
+//
+//   pod -> kernel -> frame -> stream to the peer that its address names -> frame -> kernel -> pod
+
+import type { Duplex } from 'node:stream';
+import type { Mesh, PeerId } from '../../../../mesh/index.ts';
+import { ok } from '../../../../runtime/index.ts';
+import type { Clock, Result } from '../../../../runtime/index.ts';
+import type { FrameSocket, OpenFrameSocket } from './frame-socket.ts';
+import { createFrameCutter, destinationOf, isFromRange, withLength } from './mesh-frames.ts';
+
+const PROTOCOL = '/skein/pod-frames/1';
+/** What may wait for one machine. What is more is lost: senders slow down, and nothing else of the mesh waits for long. */
+const WAITING_LIMIT_BYTES = 256 * 1024;
+/** Frames that wait while a stream opens: enough for the beginning of some connections. */
+const FIRST_FRAMES_LIMIT = 64;
+/** After a stream that could not be opened. */
+const OPEN_AGAIN_MS = 500;
+
+export interface Neighbour {
+  readonly peer: PeerId;
+  /** As in route-plan.ts. */
+  readonly linkAddress: string;
+  readonly ranges: readonly string[];
+}
+
+export interface FrameCounters {
+  carried: number;
+  lost: number;
+}
+
+export interface FrameCarrier {
+  /** Replaces the machines whose frames are carried. */
+  readonly lead: (neighbours: readonly Neighbour[]) => void;
+  readonly counters: Readonly<FrameCounters>;
+  readonly close: () => void;
+}
+
+interface Way {
+  stream: Duplex | undefined;
+  readonly first: Buffer[];
+  state: 'closed' | 'opening' | 'open';
+  notBeforeMs: number;
+}
+
+export interface CarrierOptions {
+  readonly mesh: Pick<Mesh, 'openStream' | 'handleStream'>;
+  readonly open: OpenFrameSocket;
+  readonly clock: Clock;
+}
+
+export async function openFrameCarrier(options: CarrierOptions): Promise<Result<FrameCarrier>> {
+  const { mesh, open, clock } = options;
+  const counters: FrameCounters = { carried: 0, lost: 0 };
+  const byAddress = new Map<string, PeerId>();
+  const rangesOf = new Map<PeerId, readonly string[]>();
+  const ways = new Map<PeerId, Way>();
+  const incoming = new Map<PeerId, Duplex>();
+
+  const connect = async (peer: PeerId, way: Way): Promise<void> => {
+    way.state = 'opening';
+    const opened = await mesh.openStream(peer, PROTOCOL, {});
+    if (!opened.ok || ways.get(peer) !== way) {
+      if (opened.ok) opened.value.destroy();
+      way.state = 'closed';
+      way.notBeforeMs = clock.monotonicMs() + OPEN_AGAIN_MS;
+      counters.lost += way.first.splice(0).length;
+      return;
+    }
+    const stream = opened.value;
+    stream.on('error', () => stream.destroy());
+    stream.on('close', () => {
+      way.stream = undefined;
+      way.state = 'closed';
+    });
+    // The other machine sends on a stream of its own, and only ends this one.
+    stream.resume();
+    way.stream = stream;
+    way.state = 'open';
+    for (const frame of way.first.splice(0)) stream.write(frame);
+  };
+
+  const take = (frame: Buffer): void => {
+    const peer = byAddress.get(destinationOf(frame));
+    const way = peer === undefined ? undefined : ways.get(peer);
+    if (peer === undefined || way === undefined) {
+      counters.lost++;
+      return;
+    }
+    if (way.stream !== undefined && way.stream.writableLength < WAITING_LIMIT_BYTES) {
+      way.stream.write(withLength(frame));
+      counters.carried++;
+      return;
+    }
+    const mayWait = way.stream === undefined && way.first.length < FIRST_FRAMES_LIMIT;
+    if (!mayWait || clock.monotonicMs() < way.notBeforeMs) {
+      counters.lost++;
+      return;
+    }
+    way.first.push(withLength(frame));
+    if (way.state === 'closed') void connect(peer, way);
+  };
+
+  const opened = await open(take);
+  if (!opened.ok) return opened;
+  const socket: FrameSocket = opened.value;
+  const stopHandling = mesh.handleStream(PROTOCOL, (from, _header, stream) => {
+    stream.on('error', () => stream.destroy());
+    incoming.get(from)?.destroy();
+    incoming.set(from, stream);
+    stream.on('close', () => {
+      if (incoming.get(from) === stream) incoming.delete(from);
+    });
+    const cut = createFrameCutter((frame) => {
+      // Nobody speaks for pods of another machine.
+      if (isFromRange(frame, rangesOf.get(from) ?? [])) socket.deliver(frame);
+      else counters.lost++;
+    });
+    stream.on('data', (bytes: Buffer) => {
+      if (!cut(bytes)) stream.destroy();
+    });
+    stream.on('end', () => stream.end());
+  });
+
+  return ok({
+    counters,
+    lead: (neighbours) => {
+      byAddress.clear();
+      rangesOf.clear();
+      const peers = new Set<PeerId>();
+      for (const { peer, linkAddress, ranges } of neighbours) {
+        byAddress.set(linkAddress.replaceAll(':', ''), peer);
+        rangesOf.set(peer, ranges);
+        peers.add(peer);
+        if (ways.has(peer)) continue;
+        ways.set(peer, { stream: undefined, first: [], state: 'closed', notBeforeMs: 0 });
+      }
+      for (const [peer, { stream }] of ways) {
+        if (peers.has(peer)) continue;
+        ways.delete(peer);
+        stream?.destroy();
+      }
+    },
+    close: () => {
+      stopHandling();
+      socket.close();
+      for (const { stream } of ways.values()) stream?.destroy();
+      for (const stream of incoming.values()) stream.destroy();
+      ways.clear();
+    },
+  });
+}

@@ -1,0 +1,54 @@
+// Finds drift: the sysctls, links, routes and neighbours of the pod network that the kernel does not have as written. Pure.
+
+import { entryOf, LOOK_FOR_ENTRIES } from './leftover-entries.ts';
+import type { LinkEntries, LinkEntry } from './network-links.ts';
+import { CARRIER_ADDRESS } from './route-plan.ts';
+
+/** Starts the lines of links, addresses and sysctls, which `LinkEntry.expected` matches. */
+const DETAIL = '#';
+
+/** Prints the kernel's state. It starts the same few programs however many machines there are. */
+export const READ_KERNEL_STATE = `{ ${[
+  LOOK_FOR_ENTRIES,
+  `{ ${[
+    'ip -o link show up',
+    'ip -o address show',
+    `ip route show ${CARRIER_ADDRESS}`,
+    '(cd /proc/sys/net && grep -H . ipv4/ip_forward ipv6/conf/all/forwarding ipv4/conf/skein-*/rp_filter)',
+  ].join('; ')}; } | sed -n '/skein-\\|forward/s/^/${DETAIL}/p'`,
+].join('; ')}; }`;
+
+/** `ip` prints these with the value that it was given. */
+const ATTRIBUTES = ['via', 'src', 'mtu', 'lladdr', 'dst'] as const;
+
+const valueOf = (words: readonly string[], attribute: string): string | undefined =>
+  words.includes(attribute) ? words[words.indexOf(attribute) + 1] : undefined;
+
+/** The names of the entries that have to be written again. `printed` is the output of `READ_KERNEL_STATE`. */
+export function driftedEntries(entries: LinkEntries, printed: string): readonly string[] {
+  const lines = printed.split('\n');
+  const details = lines.filter((line) => line.startsWith(DETAIL));
+  const present = new Map(
+    lines
+      .filter((line) => !line.startsWith(DETAIL))
+      .map((line) => line.trim().split(/\s+/))
+      .map((words) => [entryOf(words)[0], words]),
+  );
+  const isIntact = (name: string, { put, expected }: LinkEntry): boolean => {
+    if (expected !== undefined) {
+      return expected.every((texts) =>
+        details.some((line) => texts.every((text) => line.includes(text))),
+      );
+    }
+    const [found, wanted] = [present.get(name), put.split(' ')];
+    // A plain route leaves its link to the kernel, and the other entries have the link in their name.
+    const attributes =
+      name.startsWith('route ') && wanted.includes('dev') ? [...ATTRIBUTES, 'dev'] : ATTRIBUTES;
+    return (
+      found !== undefined && attributes.every((one) => valueOf(found, one) === valueOf(wanted, one))
+    );
+  };
+  return [...entries].flatMap(([name, entry]) =>
+    entry.put === '' || isIntact(name, entry) ? [] : [name],
+  );
+}

@@ -1,0 +1,152 @@
+// Remembers by which way each machine is reached, and when to look for a better one. Pure.
+//
+//   over the mesh --search: a full packet came back--> direct --test: none came back--> over the mesh
+//
+// The mesh works while the peers at both ends do, so a search disturbs nobody.
+
+import type { PeerId } from '../../../../mesh/index.ts';
+import { POD_MTU } from './overlay-links.ts';
+import { areOnLan } from './remote-machines.ts';
+import type { KnownMachine } from './remote-machines.ts';
+import type { PodWay } from './route-plan.ts';
+import type { DirectLink } from './path-mtu-discovery.ts';
+
+/** The next search, when all candidates were tried in vain: twice as late each time. */
+const SEARCH_AGAIN_MS = 15_000;
+const SEARCH_AGAIN_LIMIT_MS = 600_000;
+const SEARCHES_LIMIT = 8;
+
+const CARRIED: PodWay = { link: 'skein-mesh', mtu: POD_MTU };
+
+export interface Candidate {
+  readonly link: DirectLink;
+  /** Where the machine may be on the network below. */
+  readonly host: string;
+}
+
+/** What this machine can do. */
+export interface OwnAbilities {
+  /** Its address, if frames may leave in the clear. */
+  readonly lanAddress: string | undefined;
+  readonly hasWire: boolean;
+}
+
+export interface KnownWays {
+  /** Replaces the machines. One that says something else of itself is searched anew. */
+  readonly take: (machines: readonly KnownMachine[], nowMs: number) => void;
+  readonly to: (peer: PeerId) => PodWay;
+  /** Where WireGuard looks for a machine at first. */
+  readonly wireHost: (peer: PeerId) => string | undefined;
+  /** The searches that are due. Each counts as begun, until `found`. */
+  readonly searches: (
+    nowMs: number,
+  ) => readonly { readonly machine: KnownMachine; readonly candidate: Candidate }[];
+  /** Undefined when nothing passed. */
+  readonly found: (peer: PeerId, way: PodWay | undefined, nowMs: number) => void;
+  /** In how many milliseconds a search may begin; undefined for none, or when one must end before. */
+  readonly dueInMs: (nowMs: number) => number | undefined;
+}
+
+interface Known {
+  readonly machine: KnownMachine;
+  readonly said: string;
+  readonly candidates: readonly Candidate[];
+  way: PodWay;
+  wireHost: string | undefined;
+  isBusy: boolean;
+  searches: number;
+  atMs: number;
+}
+
+/**
+ * `earlier` are the ways of this peer's last life, by pod range. They are for machines whose peers are down: nobody
+ * would carry frames there, and nobody answers a search.
+ */
+export function createKnownWays(
+  own: OwnAbilities,
+  earlier: ReadonlyMap<string, PodWay> = new Map(),
+): KnownWays {
+  const known = new Map<PeerId, Known>();
+
+  const isDue = ({ machine, candidates, way, isBusy }: Known): boolean =>
+    machine.isAlive && !isBusy && candidates.length > 0 && way.link === 'skein-mesh';
+
+  const busy = (): number => [...known.values()].filter(({ isBusy }) => isBusy).length;
+
+  return {
+    take: (machines, nowMs) => {
+      const before = new Map(known);
+      known.clear();
+      for (const machine of machines) {
+        const { peer, key, address, hosts, ranges } = machine;
+        const said = JSON.stringify([key, address, hosts, ranges]);
+        const old = before.get(peer);
+        if (old?.said === said) {
+          // Whoever comes back may be reached otherwise now.
+          const isBack = machine.isAlive && !old.machine.isAlive;
+          known.set(peer, { ...old, machine, ...(isBack && { atMs: nowMs }) });
+          continue;
+        }
+        const candidates = candidatesFor(machine, own);
+        const isNew = old === undefined && !machine.isAlive;
+        const kept = isNew ? earlier.get(ranges[0] ?? '') : undefined;
+        // The kernel knows the place that works.
+        const wireHost =
+          kept === undefined
+            ? candidates.find(({ link }) => link === 'skein-wire')?.host
+            : undefined;
+        const fresh = { way: kept ?? CARRIED, isBusy: false, searches: 0, atMs: nowMs };
+        known.set(peer, { machine, said, candidates, wireHost, ...fresh });
+      }
+    },
+    to: (peer) => known.get(peer)?.way ?? CARRIED,
+    wireHost: (peer) => known.get(peer)?.wireHost,
+    searches: (nowMs) => {
+      const due = [...known.values()].filter((one) => isDue(one) && one.atMs <= nowMs);
+      return due.slice(0, Math.max(0, SEARCHES_LIMIT - busy())).map((one) => {
+        const candidate = one.candidates[one.searches % one.candidates.length]!;
+        one.isBusy = true;
+        if (candidate.link === 'skein-wire') one.wireHost = candidate.host;
+        return { machine: one.machine, candidate };
+      });
+    },
+    found: (peer, way, nowMs) => {
+      const one = known.get(peer);
+      if (one === undefined) return;
+      one.isBusy = false;
+      one.way = way ?? CARRIED;
+      if (way !== undefined) {
+        one.searches = 0;
+        return;
+      }
+      one.searches++;
+      const rounds = Math.floor(one.searches / one.candidates.length);
+      const isRoundOver = one.searches % one.candidates.length === 0;
+      const pauseMs = Math.min(SEARCH_AGAIN_MS * 2 ** (rounds - 1), SEARCH_AGAIN_LIMIT_MS);
+      one.atMs = isRoundOver ? nowMs + pauseMs : nowMs;
+    },
+    dueInMs: (nowMs) => {
+      // The end of a search is told, and the next one begins then.
+      if (busy() >= SEARCHES_LIMIT) return undefined;
+      const due = [...known.values()].filter(isDue).map(({ atMs }) => Math.max(0, atMs - nowMs));
+      return due.length === 0 ? undefined : Math.min(...due);
+    },
+  };
+}
+
+/** In the order in which they are tried. */
+function candidatesFor(
+  { key, address = '', hosts, ranges }: KnownMachine,
+  { lanAddress, hasWire }: OwnAbilities,
+): readonly Candidate[] {
+  const isOnLan = lanAddress !== undefined && areOnLan(lanAddress, address);
+  // A route of one family has no stop of the other.
+  const isAlike = ranges.every((range) => range.includes(':') === address.includes(':'));
+  return [
+    ...(isOnLan && isAlike ? [{ link: 'plain', host: address } as const] : []),
+    ...(isOnLan ? [{ link: 'skein-lan', host: address } as const] : []),
+    ...(hasWire && key !== undefined
+      ? hosts.map((host) => ({ link: 'skein-wire', host }) as const)
+      : []),
+  ];
+}

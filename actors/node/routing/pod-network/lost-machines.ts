@@ -1,0 +1,75 @@
+// Decides which machines are gone with their pods, so that connections to them can be ended. Pure.
+//
+// A peer that is dead does not mean that its machine is. Where packets reach the machine without its peer, its kernel
+// is asked, which refuses a connection at once as long as it lives.
+
+import type { PeerId } from '../../../../mesh/index.ts';
+import type { KnownMachine } from './remote-machines.ts';
+
+const ASK_AGAIN_MS = 1_000;
+
+export interface Losses {
+  /** Replaces what is known. `isDirect` says whether a machine is reached without its peer. */
+  readonly take: (
+    machines: readonly KnownMachine[],
+    isDirect: (peer: PeerId) => boolean,
+    nowMs: number,
+  ) => void;
+  readonly gone: (nowMs: number) => readonly KnownMachine[];
+  /** Whose kernels to ask now. Each counts as asked, until `answered`. */
+  readonly questions: (nowMs: number) => readonly KnownMachine[];
+  readonly answered: (peer: PeerId, isUp: boolean, nowMs: number) => void;
+  /** When to look again; undefined while nobody is missed. */
+  readonly dueInMs: (nowMs: number) => number | undefined;
+}
+
+interface Loss {
+  readonly machine: KnownMachine;
+  readonly sinceMs: number;
+  readonly isDirect: boolean;
+  isUp: boolean | undefined;
+  isAsked: boolean;
+  askAtMs: number;
+}
+
+export function createLosses(): Losses {
+  const losses = new Map<PeerId, Loss>();
+  /** A peer that restarts carries the packets of its pods again soon. */
+  const returnsAtMs = ({ machine, sinceMs }: Loss): number => sinceMs + machine.returnsWithinMs;
+  const isGone = (loss: Loss, nowMs: number): boolean =>
+    loss.isDirect ? loss.isUp === false : nowMs >= returnsAtMs(loss);
+  return {
+    take: (machines, isDirect, nowMs) => {
+      const before = new Map(losses);
+      losses.clear();
+      for (const machine of machines.filter(({ isDead }) => isDead)) {
+        const { peer } = machine;
+        const fresh = { sinceMs: nowMs, isUp: undefined, isAsked: false, askAtMs: nowMs };
+        const old = before.get(peer) ?? fresh;
+        losses.set(peer, { ...old, machine, isDirect: isDirect(peer) });
+      }
+    },
+    gone: (nowMs) =>
+      [...losses.values()].filter((loss) => isGone(loss, nowMs)).map(({ machine }) => machine),
+    questions: (nowMs) =>
+      [...losses.values()].flatMap((loss) => {
+        if (!loss.isDirect || loss.isAsked || loss.askAtMs > nowMs) return [];
+        loss.isAsked = true;
+        return [loss.machine];
+      }),
+    answered: (peer, isUp, nowMs) => {
+      const loss = losses.get(peer);
+      if (loss === undefined) return;
+      loss.isUp = isUp;
+      loss.isAsked = false;
+      loss.askAtMs = nowMs + ASK_AGAIN_MS;
+    },
+    dueInMs: (nowMs) => {
+      const due = [...losses.values()].flatMap((loss) => {
+        if (!loss.isDirect) return isGone(loss, nowMs) ? [] : [returnsAtMs(loss)];
+        return loss.isAsked ? [] : [loss.askAtMs];
+      });
+      return due.length === 0 ? undefined : Math.max(0, Math.min(...due) - nowMs);
+    },
+  };
+}

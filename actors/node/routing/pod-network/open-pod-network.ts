@@ -1,0 +1,167 @@
+// Makes the links of this machine, and opens what this peer does for them itself.
+
+import type { StoreView } from '../../../../consensus/index.ts';
+import type { Mesh } from '../../../../mesh/index.ts';
+import type { Clock, Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import { networkOf } from '../../../objects/routing/zone-network.ts';
+import type { ZoneNetwork } from '../../../objects/routing/zone-network.ts';
+import type { PacketRules } from '../nftables/ruleset.ts';
+import { entriesLeft, LOOK_FOR_ENTRIES, REMOVE_ALL, waysLeft } from './leftover-entries.ts';
+import { openFrameCarrier } from './frame-carrier.ts';
+import type { FrameCarrier } from './frame-carrier.ts';
+import type { OpenFrameSocket } from './frame-socket.ts';
+import { linksOf, machineEntries, portsOf } from './overlay-links.ts';
+import type { MachineLinks } from './overlay-links.ts';
+import type { NetworkDoor } from './network-gate.ts';
+import { linkCommands } from './network-links.ts';
+import type { LinkEntries, NetworkLinks } from './network-links.ts';
+import { areOnLan, createRangeTest } from './remote-machines.ts';
+import { tunnelAddress } from './route-plan.ts';
+import type { PodWay } from './route-plan.ts';
+import type { PodWayBoard } from './pod-paths.ts';
+import type { OpenWayProbes, WayProbes } from './path-probes.ts';
+
+/** What the machine has for a network of pods. */
+export interface PodNetworkPorts {
+  readonly links: NetworkLinks;
+  readonly openFrames: OpenFrameSocket;
+  readonly openProbes: OpenWayProbes;
+  /** False when the container engine has a network that somebody else configured: it keeps that. */
+  readonly isEngineFree: () => Promise<Result<boolean>>;
+  /** Whether the engine has a network of pods now, whoever made it. */
+  readonly hasEngineNetwork: () => Promise<boolean>;
+  /** Gives the container engine these ranges for its pods, and resolves when it uses them. */
+  readonly configureEngine: (ranges: readonly string[]) => Promise<Result<void>>;
+  /** For WireGuard, in base64. */
+  readonly wireKeys: { readonly secret: string; readonly public: string };
+}
+
+export interface MachinePodNetwork extends PodNetworkPorts {
+  /** Removes links, routes and the engine's configuration. */
+  readonly remove: () => Promise<void>;
+}
+
+export interface WorkingPodNetwork extends MachinePodNetwork {
+  readonly door: NetworkDoor;
+  /** Which pods of other machines the kernel reaches. */
+  readonly ways: PodWayBoard;
+}
+
+export interface OpenPodNetwork {
+  /** The settings that it was made with. */
+  readonly network: ZoneNetwork;
+  readonly machine: MachineLinks;
+  readonly carrier: FrameCarrier;
+  readonly probes: WayProbes;
+  /** What the kernel has, also of an earlier life of this peer. */
+  readonly entries: LinkEntries;
+  /** By which ways an earlier life reached others, by pod range. */
+  readonly earlier: ReadonlyMap<string, PodWay>;
+  readonly close: () => void;
+}
+
+export interface OpeningOptions extends PodNetworkPorts {
+  readonly store: { readonly view: Pick<StoreView, 'get'> };
+  /** This machine's address for others. */
+  readonly address: string;
+  readonly mesh: Pick<Mesh, 'openStream' | 'handleStream'>;
+}
+
+/** Whether it is up to this peer. Without rules it leaves that to another peer of the machine, if there is one. */
+export async function whoseNetwork(
+  options: PodNetworkPorts & { readonly rules: PacketRules | undefined },
+): Promise<Result<boolean>> {
+  const free = await options.isEngineFree();
+  if (!free.ok || !free.value || options.rules !== undefined) return free;
+  if (await options.hasEngineNetwork()) return ok(false);
+  const why = 'this machine takes no packet rules: the log of its peer says why';
+  return failed(new SkeinError('unavailable', why));
+}
+
+/** Says `yes` where the kernel and the program for WireGuard are there. Its link may exist already. */
+const ASK_FOR_WIRE =
+  '{ ip link show skein-wire || ip link add skein-wire type wireguard; } >/dev/null && wg show skein-wire >/dev/null && echo yes';
+
+export async function openPodNetwork(
+  options: OpeningOptions,
+  own: readonly string[],
+  network: ZoneNetwork,
+  clock: Clock,
+): Promise<Result<OpenPodNetwork>> {
+  const { links, mesh, openFrames, wireKeys, address } = options;
+  const wire = await links.ask(ASK_FOR_WIRE);
+  if (!wire.ok) return wire;
+  const wireKey = wire.value.includes('yes') ? wireKeys.secret : undefined;
+  const machine: MachineLinks = { own, wireKey, ...linksFor(network, address) };
+  const left = await links.ask(LOOK_FOR_ENTRIES);
+  if (!left.ok) return left;
+  const wanted = machineEntries(machine);
+  const made = await links.run(linkCommands(new Map(), wanted));
+  if (!made.ok) return made;
+  const carrier = await openFrameCarrier({ mesh, open: openFrames, clock });
+  if (!carrier.ok) return carrier;
+  const probes = await probesFor(options, machine);
+  const configured = probes.ok ? await options.configureEngine(own) : probes;
+  if (!probes.ok || !configured.ok) {
+    carrier.value.close();
+    if (probes.ok) probes.value.close();
+    return probes.ok ? (configured as Result<never>) : probes;
+  }
+  const entries = new Map([...entriesLeft(left.value), ...wanted]);
+  const earlier = waysLeft(left.value, linksOf(machine));
+  return ok(together({ network, machine, entries, earlier }, carrier.value, probes.value));
+}
+
+/**
+ * The same network with other settings of the zone. Links follow when their entries are written. Where it has other
+ * probes, the old ones are still open.
+ */
+export async function adaptPodNetwork(
+  options: OpeningOptions,
+  { machine: old, carrier, probes }: OpenPodNetwork,
+  network: ZoneNetwork,
+): Promise<Result<OpenPodNetwork>> {
+  const machine = { ...old, ...linksFor(network, options.address) };
+  const parts = { network, machine, entries: new Map(), earlier: new Map() };
+  if (machine.podPort === old.podPort) return ok(together(parts, carrier, probes));
+  const opened = await probesFor(options, machine);
+  if (!opened.ok) return opened;
+  return ok(together(parts, carrier, opened.value));
+}
+
+const linksFor = (
+  { pods, podPort, trustsLan }: ZoneNetwork,
+  address: string,
+): Pick<MachineLinks, 'zone' | 'podPort' | 'lanAddress'> => ({
+  zone: pods,
+  podPort,
+  lanAddress: trustsLan && areOnLan(address, address) ? address : undefined,
+});
+
+/** Whoever is in the network of pods may ask, by the ranges that it has then. */
+const probesFor = (
+  { openProbes, store }: OpeningOptions,
+  { own, podPort }: MachineLinks,
+): Promise<Result<WayProbes>> =>
+  openProbes(tunnelAddress(own[0]!), portsOf(podPort).probes, (address) =>
+    createRangeTest(networkOf(store.view).pods)(address),
+  );
+
+const together = (
+  parts: Pick<OpenPodNetwork, 'network' | 'machine' | 'entries' | 'earlier'>,
+  carrier: FrameCarrier,
+  probes: WayProbes,
+): OpenPodNetwork => ({
+  ...parts,
+  carrier,
+  probes,
+  close: () => {
+    carrier.close();
+    probes.close();
+  },
+});
+
+/** Before the machine gets another range. */
+export const removePodNetwork = (links: NetworkLinks): Promise<Result<void>> =>
+  links.run(REMOVE_ALL);

@@ -1,0 +1,174 @@
+// The links of this machine that lead to pods of others, with their ports and addresses. Pure.
+//
+//   podPort, UDP  WireGuard
+//   podPort + 1   VXLAN in the clear, where the zone trusts its LAN
+//   podPort + 2   packets that find out what passes, in the network of pods
+
+import type { LinkEntries, LinkEntry } from './network-links.ts';
+import { CARRIER_ADDRESS, linkAddress, ROUTE_PROTOCOL, tunnelAddress } from './route-plan.ts';
+import type { PodLink } from './route-plan.ts';
+
+/** The network's number in VXLAN frames. */
+const NETWORK_ID = 7460;
+/** The sender of frames to CARRIER_ADDRESS, on a link of its own that leads nowhere. */
+const POST_ADDRESS = '192.0.0.2';
+/** What the kernel lets a link carry at most. Each route says what its way takes. */
+const LINK_MTU = 65_000;
+
+/**
+ * The MTU of pods, and of the way over the mesh, where each packet costs and bytes hardly do. Smaller ways are told to
+ * pods by the kernel.
+ */
+export const POD_MTU = 16_000;
+
+export const portsOf = (podPort: number) => ({
+  wire: podPort,
+  lan: podPort + 1,
+  probes: podPort + 2,
+});
+
+/**
+ * On loopback, between the kernel and this peer: frames for the kernel, frames from it, and the port that it sends from.
+ * All are below 1024, where only root may send from.
+ */
+export const INNER_PORTS = { frames: 746, carrier: 747, sender: 748 } as const;
+
+export interface MachineLinks {
+  /** The pod ranges of this machine. */
+  readonly own: readonly string[];
+  /** Those of the zone. What is in them and has no route is nowhere. */
+  readonly zone: readonly string[];
+  readonly podPort: number;
+  /** The machine's address, if frames may leave in the clear. */
+  readonly lanAddress: string | undefined;
+  /** The secret key of WireGuard in base64, if this machine has it. */
+  readonly wireKey: string | undefined;
+}
+
+export const linksOf = ({ lanAddress, wireKey }: MachineLinks): readonly PodLink[] => [
+  'skein-mesh',
+  ...(lanAddress === undefined ? [] : (['skein-lan'] as const)),
+  ...(wireKey === undefined ? [] : (['skein-wire'] as const)),
+];
+
+/** One command that configures a link, with the texts that a line of the kernel's state has afterwards. */
+interface LinkStep {
+  readonly command: string;
+  readonly expected?: readonly string[];
+}
+
+const setUp = (name: string, mtu: number): LinkStep => ({
+  command: `ip link set ${name} mtu ${mtu} up`,
+  expected: [` ${name}: `, ` mtu ${mtu} `],
+});
+
+export function machineEntries(machine: MachineLinks): LinkEntries {
+  const { own, zone, podPort, lanAddress, wireKey } = machine;
+  const [main] = own;
+  if (main === undefined) return new Map();
+  const ports = portsOf(podPort);
+  const frames = (local: string, port: number): string =>
+    `address ${linkAddress(main)} type vxlan id ${NETWORK_ID} local ${local} dstport ${port} nolearning noudpcsum`;
+  const { frames: inner, sender } = INNER_PORTS;
+  // Each link has them, because what is masqueraded gets an address of the link that it leaves by. Any other would be
+  // one that the next machine takes for a stranger's.
+  const up = (name: string): readonly LinkStep[] => [
+    setUp(name, LINK_MTU),
+    ...own.map((range) => ({
+      command: `ip address replace dev ${name} ${hostRange(range)}`,
+      expected: [` ${name} `, ` ${tunnelAddress(range)}/`],
+    })),
+  ];
+  const links: (readonly [string, LinkEntry])[] = [
+    link('skein-post', 'type bridge', [
+      {
+        command: `ip address replace ${POST_ADDRESS}/32 dev skein-post`,
+        expected: [' skein-post ', ` ${POST_ADDRESS}/`],
+      },
+      setUp('skein-post', 65_535),
+      {
+        command: `ip route replace ${CARRIER_ADDRESS} dev skein-post src ${POST_ADDRESS}`,
+        expected: [`${CARRIER_ADDRESS} dev skein-post `],
+      },
+    ]),
+    link(
+      'skein-mesh',
+      `${frames(POST_ADDRESS, inner)} srcport ${sender} ${sender + 1}`,
+      up('skein-mesh'),
+    ),
+  ];
+  if (lanAddress !== undefined) {
+    links.push(link('skein-lan', frames(lanAddress, ports.lan), up('skein-lan')));
+  }
+  if (wireKey !== undefined) {
+    links.push(
+      linkThat(
+        'ip link show skein-wire >/dev/null 2>&1',
+        'skein-wire',
+        'ip link add skein-wire type wireguard',
+        [
+          {
+            command: `printf %s ${wireKey} | wg set skein-wire listen-port ${ports.wire} private-key /dev/stdin`,
+          },
+          ...up('skein-wire'),
+        ],
+      ),
+    );
+  }
+  const nowhere = zone.map((range): readonly [string, LinkEntry] => {
+    const words = `unreachable ${range} metric 4278198272 proto ${ROUTE_PROTOCOL}`;
+    return [
+      `nowhere ${range}`,
+      { put: `ip route replace ${words}`, drop: `ip route del ${words}` },
+    ];
+  });
+  return new Map([['forwarding', forwarding(own)], ...links, ...nowhere]);
+}
+
+/**
+ * The kernel passes packets on between pods and links. It would no longer heed IPv6 routers then, by which a machine may
+ * have its address, so it is told to. Both stay when the network goes, since others may rely on them.
+ */
+function forwarding(own: readonly string[]): LinkEntry {
+  const heed = 'for i in /proc/sys/net/ipv6/conf/*/accept_ra; do grep -q 1 $i && echo 2 > $i; done';
+  const six = own.some((range) => range.includes(':'))
+    ? [heed, 'echo 1 > /proc/sys/net/ipv6/conf/all/forwarding']
+    : [];
+  const expected = [
+    ['ipv4/ip_forward:1'],
+    ...(six.length > 0 ? [['ipv6/conf/all/forwarding:1']] : []),
+  ];
+  return {
+    put: ['echo 1 > /proc/sys/net/ipv4/ip_forward', ...six].join('; '),
+    drop: 'true',
+    expected,
+  };
+}
+
+/** Nobody else can have the address, so IPv6 need not ask before it may be used. */
+const hostRange = (range: string): string =>
+  `${tunnelAddress(range)}/${range.includes(':') ? '128 nodad' : '32'}`;
+
+/** A link that is there with the same words stays, so that pods notice no restart of their peer. */
+function link(name: string, words: string, then: readonly LinkStep[]): [string, LinkEntry] {
+  const isThere = `ip link show ${name} 2>/dev/null | grep -qF 'alias ${words}'`;
+  const make = `ip link del ${name} 2>/dev/null; ip link add ${name} ${words} && ip link set ${name} alias '${words}'`;
+  return linkThat(isThere, name, make, then);
+}
+
+function linkThat(
+  isThere: string,
+  name: string,
+  make: string,
+  then: readonly LinkStep[],
+): [string, LinkEntry] {
+  // Packets may come by another link than answers leave by. Of this and the value for all links, the higher one counts,
+  // and 2 wants any way back.
+  const anyWay = `echo 2 > /proc/sys/net/ipv4/conf/${name}/rp_filter`;
+  const put = `${isThere} || { ${make}; }; ${[...then.map(({ command }) => command), anyWay].join('; ')}`;
+  const expected = [
+    ...then.flatMap((step) => (step.expected ? [step.expected] : [])),
+    [`${name}/rp_filter:2`],
+  ];
+  return [`link ${name}`, { put, drop: `ip link del ${name}`, expected }];
+}

@@ -1,0 +1,42 @@
+// Sends a full packet to each machine that is alive, for people who want to know how their pods reach each other.
+
+import type { KnownWays } from './known-paths.ts';
+import type { MachineLinks } from './overlay-links.ts';
+import type { KnownMachine } from './remote-machines.ts';
+import { tunnelAddress } from './route-plan.ts';
+import type { WayReport } from './pod-paths.ts';
+import type { WayProbes } from './path-probes.ts';
+import { isWayOpen } from './path-mtu-discovery.ts';
+
+/** How long a packet may take; there are two attempts. */
+const EXAMINED_MS = 400;
+
+/** The tunnel addresses of this machine and another, in this machine's main family. */
+export function endsOf(
+  { own }: Pick<MachineLinks, 'own'>,
+  ranges: readonly string[],
+): { readonly from: string; readonly to: string; readonly range: string } {
+  const [main = ''] = own;
+  const same = ranges.find((range) => range.includes(':') === main.includes(':'));
+  const range = same ?? ranges[0]!;
+  return { from: tunnelAddress(main), to: tunnelAddress(range), range };
+}
+
+export async function examineWays(
+  working:
+    | { readonly known: KnownWays; readonly probes: WayProbes; readonly machine: MachineLinks }
+    | undefined,
+  machines: readonly KnownMachine[],
+): Promise<readonly WayReport[]> {
+  if (working === undefined) return [];
+  const { known, probes, machine } = working;
+  const living = machines.filter(({ isAlive }) => isAlive);
+  return Promise.all(
+    living.map(async ({ node, peer, ranges, key }) => {
+      const { link, mtu } = known.to(peer);
+      const isOpen = await isWayOpen(probes, endsOf(machine, ranges).to, mtu, EXAMINED_MS);
+      const hasWire = machine.wireKey !== undefined && key !== undefined;
+      return { node, link, mtu, isOpen, hasWire, port: machine.podPort };
+    }),
+  );
+}

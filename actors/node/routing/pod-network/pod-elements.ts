@@ -1,0 +1,49 @@
+// What the rules of the pod network have to know: ranges and machines, as elements of their sets. Pure.
+
+import type { Family, PacketChange } from '../nftables/ruleset.ts';
+
+export interface PacketFacts {
+  readonly own: readonly string[];
+  readonly zone: readonly string[];
+  /** The pod ranges of dead machines. */
+  readonly gone: readonly string[];
+  /** Machines that send frames in the clear. */
+  readonly members: readonly string[];
+  /** Undefined where the LAN is not trusted. */
+  readonly lanPort: number | undefined;
+}
+
+/** `SET KEY`, for each family. */
+export type PacketElements = Readonly<Record<Family, ReadonlySet<string>>>;
+
+export const NO_ELEMENTS: PacketElements = { ip: new Set(), ip6: new Set() };
+
+export function elementsOf(facts: PacketFacts): PacketElements {
+  const named = (isOfFamily: (address: string) => boolean): ReadonlySet<string> =>
+    new Set([
+      ...facts.own.filter(isOfFamily).map((range) => `own-pods ${range}`),
+      ...facts.zone.filter(isOfFamily).map((range) => `all-pods ${range}`),
+      ...facts.gone.filter(isOfFamily).map((range) => `gone ${range}`),
+      ...facts.members.filter(isOfFamily).map((address) => `members ${address}`),
+      // The port is closed to strangers of both families, also while no other machine is there.
+      ...(facts.lanPort === undefined ? [] : [`lan-port ${facts.lanPort}`]),
+    ]);
+  return {
+    ip: named((address) => !address.includes(':')),
+    ip6: named((address) => address.includes(':')),
+  };
+}
+
+export function elementChanges(
+  old: ReadonlySet<string>,
+  next: ReadonlySet<string>,
+): readonly PacketChange[] {
+  const change = (type: 'element' | 'no-element') => (text: string) => {
+    const [set = '', key = ''] = text.split(' ');
+    return { type, in: set, key };
+  };
+  return [
+    ...[...old].filter((text) => !next.has(text)).map(change('no-element')),
+    ...[...next].filter((text) => !old.has(text)).map(change('element')),
+  ];
+}

@@ -1,0 +1,321 @@
+// The actor that joins the pods of this machine with those of the others.
+//
+//   Node gets its range --> links of this machine --> engine is told --> pods may start
+//   machine comes, goes, moves, dies --> its routes, and what the rules know of it
+//   kernel differs from what was written --> these entries again
+//   better way found, or lost --> one route
+
+import type { Actor, Result } from '../../../../runtime/index.ts';
+import type { KubernetesObject, Stored } from '../../../kinds/kinds.ts';
+import { watchAlways } from '../../../objects/store/resumable-watch.ts';
+import { networkKey, networkOf } from '../../../objects/routing/zone-network.ts';
+import type { ZoneNetwork } from '../../../objects/routing/zone-network.ts';
+import { peerOfNode } from '../../../objects/node-member.ts';
+import { READ_KERNEL_STATE } from './kernel-drift.ts';
+import { createKnownWays } from './known-paths.ts';
+import { createLosses } from './lost-machines.ts';
+import { untold } from './network-links.ts';
+import {
+  adaptPodNetwork,
+  openPodNetwork,
+  removePodNetwork,
+  whoseNetwork,
+} from './open-pod-network.ts';
+import type { OpenPodNetwork } from './open-pod-network.ts';
+import { otherMachines, podRangesOf } from './remote-machines.ts';
+import type { KnownMachine } from './remote-machines.ts';
+import { complain } from './pod-network-state.ts';
+import type {
+  Ctx,
+  PodNetworkMessage,
+  PodNetworkOptions,
+  PodNetworkState,
+  Working,
+} from './pod-network-state.ts';
+import { markDrift, RETRY_MS, write, written } from './pod-network-writing.ts';
+import { linkAddress, wordsTo } from './route-plan.ts';
+import { hasSameLinks, nextStep, PARTING_MS } from './settings-change.ts';
+import { endsOf, examineWays } from './path-diagnosis.ts';
+import { isWayOpen, searchWay } from './path-mtu-discovery.ts';
+
+/** How long the kernel of a machine has to answer whose peer is dead. */
+const LOOK_MS = 500;
+/** Between two looks at what is due. */
+const LEAST_MS = 20;
+/** How often ways that do not lead over the mesh are tested. */
+const TEST_MS = 30_000;
+/** How often links, routes and sysctls are compared with the kernel's. */
+const RECONCILE_INTERVAL_MS = 30_000;
+
+export const podNetworkActor: Actor<PodNetworkMessage, PodNetworkState, PodNetworkOptions> = {
+  start: (options, ctx) => {
+    ctx.self.tell({ type: 'ask' });
+    ctx.after('test', TEST_MS, { type: 'test' });
+    ctx.after('reconcile', RECONCILE_INTERVAL_MS, { type: 'reconcile' });
+    return {
+      ...options,
+      tellKnown: options.rules?.expect('the network of pods') ?? (() => undefined),
+      stops: follow(options, () => ctx.self.tell({ type: 'changed' })),
+      isOurs: undefined,
+      working: undefined,
+      isOpening: false,
+      machines: [],
+      trouble: undefined,
+      awaited: undefined,
+    };
+  },
+  receive: (state, message, ctx) => {
+    const { working } = state;
+    switch (message.type) {
+      case 'ask':
+        ctx.run(
+          () => whoseNetwork(state),
+          (outcome) => ({ type: 'asked', outcome }),
+        );
+        break;
+      case 'asked':
+        asked(state, message.outcome, ctx);
+        break;
+      case 'changed':
+        refresh(state, ctx);
+        break;
+      case 'opened':
+        opened(state, message.outcome, ctx);
+        break;
+      case 'written':
+        written(state, message.outcome, ctx);
+        break;
+      case 'test':
+        ctx.after('test', TEST_MS, { type: 'test' });
+        if (working !== undefined) test(state, working, ctx);
+        refresh(state, ctx);
+        break;
+      case 'reconcile':
+        ctx.after('reconcile', RECONCILE_INTERVAL_MS, { type: 'reconcile' });
+        if (working !== undefined && !state.isOpening) {
+          const { entries } = state.memory;
+          ctx.run(
+            () => state.links.ask(READ_KERNEL_STATE),
+            (outcome) => ({ type: 'read', entries, outcome }),
+          );
+        }
+        break;
+      case 'read':
+        if (message.outcome.ok && markDrift(state, message.entries, message.outcome.value, ctx))
+          refresh(state, ctx);
+        break;
+      case 'looked':
+        working?.losses.answered(message.peer, message.isUp, ctx.clock.monotonicMs());
+        refresh(state, ctx);
+        break;
+      case 'found':
+        message.known.found(message.peer, message.way, ctx.clock.monotonicMs());
+        refresh(state, ctx);
+        break;
+    }
+    return state;
+  },
+  stopped: ({ stops, working }) => {
+    for (const stop of stops) stop();
+    working?.close();
+  },
+};
+
+/** Calls `changed` for all that may change the way to a machine. */
+function follow(
+  { view, mesh, store }: PodNetworkOptions,
+  changed: () => void,
+): readonly (() => void)[] {
+  const saidBy = (node: KubernetesObject | undefined): string =>
+    JSON.stringify([(node as Stored<'Node'> | undefined)?.spec?.podCIDRs, peerOfNode(node)]);
+  const settings = { events: changed, skipped: changed };
+  return [
+    watchAlways(store, networkKey, `${networkKey}\0`, settings),
+    view.watch(['Node'], ({ object, previous }) => {
+      if (saidBy(object) !== saidBy(previous)) changed();
+    }),
+    mesh.onMember((event) => {
+      const isNews = (key: string): boolean => key === 'podNetwork' || key === 'nodeAddress';
+      if (event.type === 'status' || event.keys.some(isNews)) changed();
+    }),
+  ];
+}
+
+function asked(state: PodNetworkState, outcome: Result<boolean>, ctx: Ctx): void {
+  if (!outcome.ok) {
+    state.door.explain(outcome.error.message);
+    complain(state, outcome.error.message, ctx);
+    ctx.after('ask', RETRY_MS, { type: 'ask' });
+    return;
+  }
+  state.isOurs = outcome.value;
+  if (state.isOurs) refresh(state, ctx);
+  else {
+    state.door.open();
+    state.tellKnown();
+  }
+}
+
+function refresh(state: PodNetworkState, ctx: Ctx): void {
+  const { view, store, mesh, node, isOpening } = state;
+  if (state.isOurs !== true) return;
+  const network = networkOf(store.view);
+  const own = podRangesOf(view.get('Node', '', node), network.pods);
+  if (own.length === 0 || isOpening) return;
+  const nowMs = ctx.clock.monotonicMs();
+  state.machines = otherMachines(view, mesh, network.pods, state.machines);
+  const working = take(state, own, network, ctx);
+  if (working === undefined) return;
+  const { known, losses } = working;
+  known.take(state.machines, nowMs);
+  losses.take(state.machines, (peer) => known.to(peer).link !== 'skein-mesh', nowMs);
+  const searches = known.searches(nowMs);
+  write(state, working, ctx);
+  for (const { machine, candidate } of searches) {
+    const { peer, ranges } = machine;
+    const { range, ...ends } = endsOf(working.machine, ranges);
+    const words = wordsTo(range, linkAddress(ranges[0]!), candidate.link, candidate.host);
+    const searched = { ...candidate, ...ends, words };
+    ctx.run(
+      (signal) => searchWay(state.links, working.probes, searched, signal),
+      (outcome) => {
+        const mtu = outcome.ok ? outcome.value : undefined;
+        const way = mtu === undefined ? undefined : { link: candidate.link, mtu };
+        return { type: 'found', known, peer, way };
+      },
+    );
+  }
+  for (const { peer, ranges } of losses.questions(nowMs)) {
+    ctx.run(
+      () => working.probes.isUp(endsOf(working.machine, ranges).to, LOOK_MS),
+      (outcome) => ({ type: 'looked', peer, isUp: outcome.ok && outcome.value }),
+    );
+  }
+  const due = [known.dueInMs(nowMs), losses.dueInMs(nowMs)].filter((each) => each !== undefined);
+  if (due.length > 0) {
+    ctx.after('due', Math.max(LEAST_MS, Math.min(...due)), { type: 'changed' });
+  }
+}
+
+/** Takes over the settings. Undefined while links are made. */
+function take(
+  state: PodNetworkState,
+  own: readonly string[],
+  network: ZoneNetwork,
+  ctx: Ctx,
+): Working | undefined {
+  const { working } = state;
+  const nowMs = ctx.clock.monotonicMs();
+  const present = working && { ...working, own: working.machine.own };
+  const awaited = working && awaitedBy(working, state.machines, nowMs);
+  const next = { own, network, isAwaited: awaited !== undefined };
+  const step = present === undefined ? 'anew' : nextStep(present, next, nowMs);
+  if (working === undefined || step === 'anew') {
+    open(state, own, network, ctx);
+    return undefined;
+  }
+  if (step === 'adapt') {
+    state.isOpening = true;
+    ctx.run<OpenPodNetwork>(
+      async (signal) => {
+        const adapted = await adaptPodNetwork(state, working, network);
+        // The actor has stopped meanwhile, and has closed only what it knew of.
+        const isStray = signal.aborted && adapted.ok && adapted.value.probes !== working.probes;
+        if (isStray) adapted.value.probes.close();
+        return adapted;
+      },
+      (outcome) => ({ type: 'opened', outcome }),
+    );
+    return undefined;
+  }
+  const why = step === 'later' ? awaited : undefined;
+  if (why !== undefined && why !== state.awaited) {
+    ctx.log.info('the network of pods keeps its settings until a peer is back', { node: why });
+  }
+  state.awaited = why;
+  if (step === 'part') {
+    const known = createKnownWays({ lanAddress: undefined, hasWire: false });
+    state.working = { ...working, known, partsAtMs: nowMs + PARTING_MS };
+    ctx.after('part', PARTING_MS, { type: 'changed' });
+  }
+  return state.working;
+}
+
+/** A node whose pods are reached without its peer, which is down: its kernel has the present settings. */
+const awaitedBy = (
+  { known, losses }: Working,
+  machines: readonly KnownMachine[],
+  nowMs: number,
+): string | undefined => {
+  const gone = new Set(losses.gone(nowMs).map(({ peer }) => peer));
+  return machines.find(
+    ({ peer, isAlive }) => !isAlive && !gone.has(peer) && known.to(peer).link !== 'skein-mesh',
+  )?.node;
+};
+
+function open(
+  state: PodNetworkState,
+  own: readonly string[],
+  network: ZoneNetwork,
+  ctx: Ctx,
+): void {
+  const { working: old, links, memory } = state;
+  state.isOpening = true;
+  state.working = undefined;
+  ctx.run<OpenPodNetwork>(
+    async (signal) => {
+      old?.close();
+      if (old !== undefined) {
+        await removePodNetwork(links);
+        memory.entries = new Map();
+      }
+      const made = await openPodNetwork(state, own, network, ctx.clock);
+      // The actor has stopped meanwhile, so its sockets must be released.
+      if (signal.aborted && made.ok) made.value.close();
+      return made;
+    },
+    (outcome) => ({ type: 'opened', outcome }),
+  );
+}
+
+function opened(state: PodNetworkState, outcome: Result<OpenPodNetwork>, ctx: Ctx): void {
+  const { door, mesh, wireKeys, memory, working: old } = state;
+  state.isOpening = false;
+  if (!outcome.ok) {
+    if (old === undefined) door.explain(outcome.error.message);
+    complain(state, outcome.error.message, ctx);
+    ctx.after('retry', RETRY_MS, { type: 'changed' });
+    return;
+  }
+  const { machine, entries, network, earlier, probes } = outcome.value;
+  if (old !== undefined && old.probes !== probes) old.probes.close();
+  const { lanAddress, wireKey } = machine;
+  const hasOldLinks = old?.partsAtMs === undefined && old && hasSameLinks(old.network, network);
+  const known = hasOldLinks
+    ? old.known
+    : createKnownWays({ lanAddress, hasWire: wireKey !== undefined }, earlier);
+  const losses = old?.losses ?? createLosses();
+  state.working = { ...outcome.value, known, losses, partsAtMs: undefined };
+  memory.entries = new Map([...untold(memory.entries), ...entries]);
+  state.trouble = undefined;
+  mesh.setFacts({ podNetwork: wireKey === undefined ? {} : { key: wireKeys.public } });
+  state.ways.examineBy(() => examineWays(state.working, state.machines));
+  door.open();
+  refresh(state, ctx);
+}
+
+/** Ways that are closed now are left for the one over the mesh. */
+function test(state: PodNetworkState, working: Working, ctx: Ctx): void {
+  const { known, probes, machine } = working;
+  for (const { peer, ranges, isAlive } of state.machines) {
+    const way = known.to(peer);
+    if (!isAlive || way.link === 'skein-mesh') continue;
+    ctx.run(
+      () => isWayOpen(probes, endsOf(machine, ranges).to, way.mtu),
+      (outcome) => {
+        const isOpen = outcome.ok && outcome.value;
+        return { type: 'found', known, peer, way: isOpen ? way : undefined };
+      },
+    );
+  }
+}

@@ -1,0 +1,95 @@
+// What the actor of the pod network is given, hears and knows.
+
+import type { Store } from '../../../../consensus/index.ts';
+import type { Mesh } from '../../../../mesh/index.ts';
+import type { Context, Result } from '../../../../runtime/index.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import type { PacketRules } from '../nftables/ruleset.ts';
+import type { KnownWays } from './known-paths.ts';
+import type { Losses } from './lost-machines.ts';
+import type { NetworkDoor } from './network-gate.ts';
+import type { LinkEntries } from './network-links.ts';
+import type { OpeningOptions, OpenPodNetwork } from './open-pod-network.ts';
+import type { KnownMachine } from './remote-machines.ts';
+import { NO_ELEMENTS } from './pod-elements.ts';
+import type { PacketElements } from './pod-elements.ts';
+import type { PodWay } from './route-plan.ts';
+import type { PodWayBoard } from './pod-paths.ts';
+
+export interface PodNetworkOptions extends OpeningOptions {
+  /** The name of this peer's Node. */
+  readonly node: string;
+  readonly store: Pick<Store, 'view' | 'watch'>;
+  readonly view: ObjectView;
+  readonly mesh: Pick<
+    Mesh,
+    'self' | 'member' | 'memberNamed' | 'onMember' | 'setFacts' | 'openStream' | 'handleStream'
+  >;
+  /** Undefined where the kernel takes none, or another peer of this machine has them. */
+  readonly rules: PacketRules | undefined;
+  readonly ways: PodWayBoard;
+  readonly door: NetworkDoor;
+  readonly memory: PodNetworkMemory;
+}
+
+/** What the kernel was told. It outlives a restart of the actor, as links and rules do. */
+export interface PodNetworkMemory {
+  entries: LinkEntries;
+  elements: PacketElements;
+}
+
+export const createPodNetworkMemory = (): PodNetworkMemory => ({
+  entries: new Map(),
+  elements: NO_ELEMENTS,
+});
+
+export type PodNetworkMessage =
+  /** Whether the container engine has no network but ours. */
+  | { readonly type: 'asked'; readonly outcome: Result<boolean> }
+  | { readonly type: 'ask' }
+  | { readonly type: 'changed' }
+  | { readonly type: 'opened'; readonly outcome: Result<OpenPodNetwork> }
+  | { readonly type: 'written'; readonly outcome: Result<void> }
+  | { readonly type: 'test' }
+  | { readonly type: 'reconcile' }
+  /** The kernel's state, read when `entries` had been written. */
+  | { readonly type: 'read'; readonly entries: LinkEntries; readonly outcome: Result<string> }
+  /** Whether the kernel of a machine lives whose peer is dead. */
+  | { readonly type: 'looked'; readonly peer: string; readonly isUp: boolean }
+  /** A search or test has ended; without a way nothing came back. */
+  | {
+      readonly type: 'found';
+      readonly known: KnownWays;
+      readonly peer: string;
+      readonly way: PodWay | undefined;
+    };
+
+export interface Working extends OpenPodNetwork {
+  readonly losses: Losses;
+  readonly known: KnownWays;
+  /** As in settings-change.ts. */
+  readonly partsAtMs: number | undefined;
+}
+
+export interface PodNetworkState extends PodNetworkOptions {
+  /** Tells the rules that all machines are known. */
+  readonly tellKnown: () => void;
+  readonly stops: readonly (() => void)[];
+  /** Undefined until the engine has answered. */
+  isOurs: boolean | undefined;
+  working: Working | undefined;
+  isOpening: boolean;
+  machines: readonly KnownMachine[];
+  /** The last failure, which is logged once. */
+  trouble: string | undefined;
+  /** The node for which new settings wait, which is logged once. */
+  awaited: string | undefined;
+}
+
+export type Ctx = Context<PodNetworkMessage>;
+
+/** Tells people why pods do not reach all others yet. */
+export function complain(state: PodNetworkState, why: string, ctx: Ctx): void {
+  if (state.trouble !== why) ctx.log.warn('the network of pods is not complete here yet', { why });
+  state.trouble = why;
+}

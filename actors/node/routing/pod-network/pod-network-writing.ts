@@ -1,0 +1,84 @@
+// Writes what this machine should know of the others: into the kernel, its rules, and what carries frames.
+
+import type { Result } from '../../../../runtime/index.ts';
+import { stillUnheard } from './leftover-entries.ts';
+import { driftedEntries } from './kernel-drift.ts';
+import { linkCommands, untold } from './network-links.ts';
+import type { LinkEntries } from './network-links.ts';
+import { isMoreToHear, unheardRanges } from './remote-machines.ts';
+import type { KnownMachine } from './remote-machines.ts';
+import { elementChanges } from './pod-elements.ts';
+import { complain } from './pod-network-state.ts';
+import type { Ctx, PodNetworkState, Working } from './pod-network-state.ts';
+import { linkAddress } from './route-plan.ts';
+import { wantedOf } from './desired-entries.ts';
+
+/** What failed is tried again after this. */
+export const RETRY_MS = 5_000;
+const LOGGED_LIMIT = 5;
+
+/** Tells the kernel, the rules and the carrier what has changed. */
+export function write(state: PodNetworkState, working: Working, ctx: Ctx): void {
+  const { machines, links, rules, view, mesh, memory } = state;
+  const left = stillUnheard(memory.entries, unheardRanges(view, mesh, working.machine.zone));
+  const { entries, elements } = wantedOf(working, machines, left, ctx.clock.monotonicMs());
+  const commands = linkCommands(memory.entries, entries);
+  memory.entries = entries;
+  if (commands.length > 0) {
+    ctx.run(
+      () => links.run(commands),
+      (outcome) => ({ type: 'written', outcome }),
+    );
+  }
+  for (const family of ['ip', 'ip6'] as const) {
+    const changes = elementChanges(memory.elements[family], elements[family]);
+    if (changes.length > 0) rules?.change(family, changes);
+  }
+  memory.elements = elements;
+  working.carrier.lead(
+    machines.map(({ peer, ranges }) => ({ peer, ranges, linkAddress: linkAddress(ranges[0]!) })),
+  );
+  if (commands.length === 0) showWays(state);
+}
+
+/** Marks the entries that another program changed, so that the next `write` repeats them. Returns whether there are any. */
+export function markDrift(
+  { memory }: PodNetworkState,
+  entries: LinkEntries,
+  printed: string,
+  ctx: Ctx,
+): boolean {
+  const drifted = driftedEntries(entries, printed).filter(
+    (name) => memory.entries.get(name)?.put === entries.get(name)?.put,
+  );
+  if (drifted.length === 0) return false;
+  ctx.log.warn('another program has changed the pod network; restoring it', {
+    entries: drifted.slice(0, LOGGED_LIMIT).join(', '),
+    count: drifted.length,
+  });
+  const marked = untold(new Map(drifted.map((name) => [name, entries.get(name)!])));
+  memory.entries = new Map([...memory.entries, ...marked]);
+  return true;
+}
+
+function showWays({ machines, ways, working, view, mesh, tellKnown }: PodNetworkState): void {
+  // Frames over the mesh are carried by this peer.
+  const isLasting = ({ peer, isAlive }: KnownMachine): boolean =>
+    isAlive && working !== undefined && working.known.to(peer).link !== 'skein-mesh';
+  ways.show(
+    new Map(machines.map(({ node, ranges }) => [node, ranges])),
+    new Set(machines.filter(isLasting).map(({ node }) => node)),
+  );
+  if (!isMoreToHear(view, mesh, working?.machine.zone ?? [])) tellKnown();
+}
+
+export function written(state: PodNetworkState, outcome: Result<void>, ctx: Ctx): void {
+  if (outcome.ok) {
+    state.trouble = undefined;
+    showWays(state);
+    return;
+  }
+  complain(state, outcome.error.message, ctx);
+  state.memory.entries = untold(state.memory.entries);
+  ctx.after('retry', RETRY_MS, { type: 'changed' });
+}

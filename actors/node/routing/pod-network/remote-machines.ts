@@ -1,0 +1,136 @@
+// Finds the machines whose pods this one may reach, from the log and from what they say of themselves. Pure.
+
+import ipaddr from 'ipaddr.js';
+import type { Member, Mesh, PeerId } from '../../../../mesh/index.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
+import { isConditionTrue } from '../../../kinds/meta/conditions.ts';
+import { memberOfNode } from '../../../objects/node-member.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import { cidrContains, formatCidr, parseAddress, parseCidr } from '../../../values/cidr.ts';
+import { isIpAddress } from '../../../values/ip-addresses.ts';
+import { isWireKey } from './wireguard-peers.ts';
+
+export interface KnownMachine {
+  readonly node: string;
+  readonly peer: PeerId;
+  /** Of its pods, one for each family. */
+  readonly ranges: readonly string[];
+  readonly isAlive: boolean;
+  /** Dead, not only suspected. */
+  readonly isDead: boolean;
+  /** What its peer said when it stopped; 0 when it said nothing. */
+  readonly returnsWithinMs: number;
+  /** Its public key for WireGuard, if it has that. */
+  readonly key: string | undefined;
+  /** Its address for other machines of its LAN. */
+  readonly address: string | undefined;
+  /** Where it may be reached from anywhere, the most likely first. */
+  readonly hosts: readonly string[];
+}
+
+/**
+ * The pod ranges of a Node, in one form. Only those inside of the zone's count: nobody leads other addresses to a
+ * machine by writing them into its Node.
+ */
+export function podRangesOf(
+  node: Stored<'Node'> | undefined,
+  zone: readonly string[],
+): readonly string[] {
+  const all = zone.flatMap((range) => parseCidr(range) ?? []);
+  return (node?.spec?.podCIDRs ?? []).flatMap((text) => {
+    const range = parseCidr(text);
+    return range !== undefined && all.some((outer) => cidrContains(outer, range))
+      ? [formatCidr(range)]
+      : [];
+  });
+}
+
+/** Nodes whose peers have not been heard of yet, as after a start of this one. */
+const unheardNodes = (
+  view: Pick<ObjectView, 'get' | 'list'>,
+  mesh: Pick<Mesh, 'self' | 'member' | 'memberNamed'>,
+): readonly Stored<'Node'>[] =>
+  view.list('Node').filter(({ metadata }) => {
+    const member = memberOfNode(view, mesh, metadata?.name ?? '');
+    return member?.peer !== mesh.self && member?.facts.name === undefined;
+  });
+
+/** Their pod ranges. */
+export const unheardRanges = (
+  view: Pick<ObjectView, 'get' | 'list'>,
+  mesh: Pick<Mesh, 'self' | 'member' | 'memberNamed'>,
+  zone: readonly string[],
+): readonly string[] => unheardNodes(view, mesh).flatMap((node) => podRangesOf(node, zone));
+
+/** Whether pods of more machines will be known soon. One that the zone has lost may be off for weeks. */
+export const isMoreToHear = (
+  view: Pick<ObjectView, 'get' | 'list'>,
+  mesh: Pick<Mesh, 'self' | 'member' | 'memberNamed'>,
+  zone: readonly string[],
+): boolean =>
+  unheardNodes(view, mesh).some(
+    (node) =>
+      podRangesOf(node, zone).length > 0 && isConditionTrue(node.status?.conditions, 'Ready'),
+  );
+
+/**
+ * All but this one whose engine uses the zone's network of pods. `before` is what was found last: a peer that starts
+ * again tells of its network a little later, and its pods go on meanwhile.
+ */
+export function otherMachines(
+  view: Pick<ObjectView, 'get' | 'list'>,
+  mesh: Pick<Mesh, 'self' | 'member' | 'memberNamed'>,
+  zone: readonly string[],
+  before: readonly KnownMachine[] = [],
+): readonly KnownMachine[] {
+  return view.list('Node').flatMap((object) => {
+    const node = object.metadata?.name ?? '';
+    const ranges = podRangesOf(object, zone);
+    const member = memberOfNode(view, mesh, node);
+    if (member === undefined || member.peer === mesh.self || ranges.length === 0) return [];
+    const { status, facts, peer } = member;
+    if (status === 'left') return [];
+    const standing = { isAlive: status === 'alive', isDead: status === 'dead' };
+    if (facts.podNetwork === undefined) {
+      const known = before.find((one) => one.peer === peer && one.ranges.join() === ranges.join());
+      return known === undefined ? [] : [{ ...known, ...standing }];
+    }
+    const { key = '' } = facts.podNetwork;
+    return [
+      {
+        node,
+        peer,
+        ranges,
+        ...standing,
+        returnsWithinMs: facts.returnsWithinMs ?? 0,
+        key: isWireKey(key) ? key : undefined,
+        address: facts.nodeAddress,
+        hosts: hostsOf(member),
+      },
+    ];
+  });
+}
+
+function hostsOf({ facts, addresses }: Member): readonly string[] {
+  // A relay's address has another form.
+  const said = addresses.flatMap((each) => /^\[?([^\]]+)\]?:\d+$/.exec(each)?.[1] ?? []);
+  return [...new Set([facts.nodeAddress ?? '', ...said])].filter(isIpAddress);
+}
+
+const LAN_KINDS = new Set(['private', 'uniqueLocal', 'linkLocal']);
+
+/** Whether packets between these addresses stay on a LAN: none of them is one of the internet. */
+export const areOnLan = (one: string, other: string): boolean =>
+  [one, other].every((each) => isIpAddress(each) && LAN_KINDS.has(ipaddr.parse(each).range())) &&
+  one.includes(':') === other.includes(':');
+
+/** Tells addresses in any of these ranges. */
+export function createRangeTest(ranges: readonly string[]): (address: string) => boolean {
+  const blocks = ranges.flatMap((range) => parseCidr(range) ?? []);
+  return (address) => {
+    const one = parseAddress(address);
+    if (one === undefined) return false;
+    const alone = { address: one, bits: one.toByteArray().length * 8 };
+    return blocks.some((block) => cidrContains(block, alone));
+  };
+}

@@ -1,0 +1,125 @@
+// Plans the routes and neighbours by which this machine reaches the pods of the others. Pure.
+//
+//   pod -> route to the range of the other machine -> one of these links -> that machine -> pod
+//
+//   plain       the LAN itself, where the zone trusts it
+//   skein-wire  WireGuard of the kernel
+//   skein-lan   VXLAN in the clear, where the zone trusts its LAN
+//   skein-mesh  VXLAN whose frames this peer carries over the mesh
+
+import { firstAddress, formatAddress, parseCidr } from '../../../values/cidr.ts';
+import type { LinkEntry, LinkEntries } from './network-links.ts';
+
+export type PodLink = 'skein-wire' | 'skein-lan' | 'skein-mesh';
+
+/** `plain` is no link of ours: packets leave as they are, by that to the LAN. */
+export type WayLink = PodLink | 'plain';
+
+/** How the packets for one machine's pods leave. */
+export interface PodWay {
+  readonly link: WayLink;
+  /** The largest packet that gets there whole. */
+  readonly mtu: number;
+}
+
+export interface OtherMachine {
+  readonly node: string;
+  /** Of its pods, one for each family. */
+  readonly ranges: readonly string[];
+  /** Its address on the LAN; absent where frames to it are not sent in the clear. */
+  readonly lanAddress?: string;
+  readonly way: PodWay;
+}
+
+/** Nobody has this address: what is sent to it is led to the socket of this peer. */
+export const CARRIER_ADDRESS = '192.0.0.8';
+
+/** Marks our routes, for people and for the next life of this peer. */
+export const ROUTE_PROTOCOL = 74;
+
+/** The address of a machine in the network of pods: the first of its range, which no pod gets. */
+export const tunnelAddress = (range: string): string =>
+  formatAddress(firstAddress(parseCidr(range)!));
+
+/** Made from the range, so that nobody has to tell it. */
+export function linkAddress(range: string): string {
+  const bytes = firstAddress(parseCidr(range)!).toByteArray();
+  // The prefix of an IPv6 range that tells machines apart ends with its eighth byte.
+  const four = bytes.length === 4 ? bytes : bytes.slice(4, 8);
+  return ['0a', '58', ...four.map((byte) => byte.toString(16).padStart(2, '0'))].join(':');
+}
+
+/**
+ * The next stop for packets to a range. That of IPv6 belongs to its link, since the kernel refuses one that it would
+ * reach by another link.
+ */
+function gatewayTo(range: string, mac: string): string {
+  if (!range.includes(':')) return tunnelAddress(range);
+  const digits = mac.replaceAll(':', '');
+  // In the canonical form, which is how the kernel prints it.
+  return tunnelAddress(`fe80::${digits.slice(4, 8)}:${digits.slice(8)}/128`);
+}
+
+/** How a route leads to a range by a link: `via 10.244.2.0 dev skein-mesh onlink`. `host` is the machine's on the LAN. */
+export function wordsTo(range: string, mac: string, link: WayLink, host: string): string {
+  if (link === 'plain') return `via ${host}`;
+  // Whatever enters WireGuard is led by its range.
+  if (link === 'skein-wire') return `dev ${link}`;
+  return `via ${gatewayTo(range, mac)} dev ${link}${range.includes(':') ? '' : ' onlink'}`;
+}
+
+/** `own` are the pod ranges of this machine. */
+export function podRoutes(
+  own: readonly string[],
+  others: readonly OtherMachine[],
+  links: readonly PodLink[],
+): LinkEntries {
+  return new Map(others.flatMap((other) => entriesOf(own, other, links)));
+}
+
+function entriesOf(
+  own: readonly string[],
+  { ranges, lanAddress, way }: OtherMachine,
+  links: readonly PodLink[],
+): (readonly [string, LinkEntry])[] {
+  const [main] = ranges;
+  if (main === undefined) return [];
+  const mac = linkAddress(main);
+  const places = { 'skein-mesh': CARRIER_ADDRESS, 'skein-lan': lanAddress } as const;
+  const frames = (['skein-mesh', 'skein-lan'] as const).flatMap((link) => {
+    const to = places[link];
+    if (to === undefined || !links.includes(link)) return [];
+    const place: readonly [string, LinkEntry] = [
+      `place ${mac} ${link}`,
+      {
+        put: `bridge fdb replace ${mac} dev ${link} dst ${to} self permanent`,
+        drop: `bridge fdb del ${mac} dev ${link} dst ${to} self`,
+      },
+    ];
+    return [place, ...ranges.map((range) => neighbourOf(range, mac, link))];
+  });
+  const routes = ranges.flatMap((range) => {
+    const source = own.find((each) => each.includes(':') === range.includes(':'));
+    if (source === undefined) return [];
+    return [routeTo(range, wordsTo(range, mac, way.link, lanAddress ?? ''), source, way.mtu)];
+  });
+  return [...frames, ...routes];
+}
+
+function neighbourOf(range: string, mac: string, link: PodLink): readonly [string, LinkEntry] {
+  const address = gatewayTo(range, mac);
+  const put = `ip neigh replace ${address} lladdr ${mac} dev ${link} nud permanent`;
+  return [`neighbour ${address} ${link}`, { put, drop: `ip neigh del ${address} dev ${link}` }];
+}
+
+/** `own` is the pod range of this machine whose first address is that of its programs. */
+function routeTo(
+  range: string,
+  way: string,
+  own: string,
+  mtu: number,
+): readonly [string, LinkEntry] {
+  const words = `${way} proto ${ROUTE_PROTOCOL} src ${tunnelAddress(own)} mtu ${mtu}`;
+  const drop = `ip route del ${range} proto ${ROUTE_PROTOCOL}`;
+  return [`route ${range}`, { put: `ip route replace ${range} ${words}`, drop }];
+}

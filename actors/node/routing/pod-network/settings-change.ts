@@ -1,0 +1,42 @@
+// Decides how this machine takes over new settings of the network of pods, so that pods talk all the time. Pure.
+//
+//   its own ranges are others    everything anew: its pods get other addresses
+//   another port, other trust    all over the mesh, until every machine has heard of it; then other links
+//   one more range of the zone   at once
+//
+// While a peer is down, its machine has the old links, and nobody else carries packets there: so all wait for it.
+
+import type { ZoneNetwork } from '../../../objects/routing/zone-network.ts';
+
+/** How long machines may take to hear of new settings. Links with different ones do not hear each other. */
+export const PARTING_MS = 5_000;
+
+export interface PresentSettings {
+  readonly network: ZoneNetwork;
+  /** The pod ranges of this machine. */
+  readonly own: readonly string[];
+  /** When links may change; undefined while they shall not. */
+  readonly partsAtMs: number | undefined;
+}
+
+export type SettingsStep = 'none' | 'anew' | 'later' | 'part' | 'wait' | 'adapt';
+
+const linkWords = ({ trustsLan, podPort }: ZoneNetwork): string => `${trustsLan} ${podPort}`;
+
+export const hasSameLinks = (one: ZoneNetwork, other: ZoneNetwork): boolean =>
+  linkWords(one) === linkWords(other);
+
+export function nextStep(
+  { network, own, partsAtMs }: PresentSettings,
+  next: Pick<PresentSettings, 'network' | 'own'> & { readonly isAwaited: boolean },
+  nowMs: number,
+): SettingsStep {
+  if (own.join() !== next.own.join()) return 'anew';
+  if (hasSameLinks(network, next.network)) {
+    // Somebody has changed them back.
+    const isSame = partsAtMs === undefined && network.pods.join() === next.network.pods.join();
+    return isSame ? 'none' : 'adapt';
+  }
+  if (partsAtMs === undefined) return next.isAwaited ? 'later' : 'part';
+  return nowMs < partsAtMs ? 'wait' : 'adapt';
+}

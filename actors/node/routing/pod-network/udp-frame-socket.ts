@@ -1,0 +1,35 @@
+// Adapter: takes frames from the kernel and gives it others, over UDP on loopback.
+
+import { createSocket } from 'node:dgram';
+import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import { socketErrorCode } from '../tcp-proxy-listener.ts';
+import type { OpenFrameSocket } from './frame-socket.ts';
+import { INNER_PORTS } from './overlay-links.ts';
+
+const HOST = '127.0.0.1';
+const { carrier, frames } = INNER_PORTS;
+/** The kernel's queue of frames, about what one turn of the event loop can take. What is more is lost, as on any wire. */
+const QUEUE_BYTES = 1 << 20;
+
+export const openUdpFrameSocket: OpenFrameSocket = (taken) =>
+  new Promise((resolve) => {
+    const socket = createSocket({ type: 'udp4', recvBufferSize: QUEUE_BYTES });
+    let isBound = false;
+    socket.on('error', (error: NodeJS.ErrnoException) => {
+      // It would keep its descriptor, and this is tried again and again.
+      if (!isBound) socket.close();
+      const why = `cannot take frames at ${HOST}:${carrier}, UDP: ${error.message}`;
+      resolve(failed(new SkeinError(socketErrorCode(error), why)));
+    });
+    socket.on('message', taken);
+    socket.bind(carrier, HOST, () => {
+      isBound = true;
+      const lost = (): void => undefined;
+      resolve(
+        ok({
+          deliver: (frame) => socket.send(frame, frames, HOST, lost),
+          close: () => socket.close(),
+        }),
+      );
+    });
+  });

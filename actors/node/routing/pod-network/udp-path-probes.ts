@@ -1,0 +1,80 @@
+// Adapter: sends packets of a given size over UDP, and sends those of others back.
+//
+//   question (1) or answer (2) | number (4) | zeros
+
+import { createSocket } from 'node:dgram';
+import { connect, isIPv6 } from 'node:net';
+import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import { socketErrorCode } from '../tcp-proxy-listener.ts';
+import type { OpenWayProbes } from './path-probes.ts';
+
+const QUESTION = 1;
+const ANSWER = 2;
+const HEAD_BYTES = 5;
+/** Of IP and UDP. */
+const headersOf = (address: string): number => (isIPv6(address) ? 48 : 28);
+
+export const openUdpWayProbes: OpenWayProbes = (address, port, mayAsk) =>
+  new Promise((resolve) => {
+    const socket = createSocket(isIPv6(address) ? 'udp6' : 'udp4');
+    const waiting = new Map<number, { readonly from: string; readonly heard: () => void }>();
+    let count = 0;
+    const lost = (): void => undefined;
+    let isBound = false;
+    socket.on('error', (error: NodeJS.ErrnoException) => {
+      // It would keep its descriptor, and this is tried again and again.
+      if (!isBound) socket.close();
+      const why = `cannot test ways at ${address}:${port}, UDP: ${error.message}`;
+      resolve(failed(new SkeinError(socketErrorCode(error), why)));
+    });
+    socket.on('message', (bytes, { address: from, port: fromPort }) => {
+      if (bytes.length < HEAD_BYTES || fromPort !== port) return;
+      if (bytes[0] === QUESTION && mayAsk(from)) {
+        bytes[0] = ANSWER;
+        socket.send(bytes, port, from, lost);
+      } else if (bytes[0] === ANSWER) {
+        const asked = waiting.get(bytes.readUInt32BE(1));
+        if (asked?.from === from) asked.heard();
+      }
+    });
+    socket.bind({ address, port, exclusive: true }, () => {
+      isBound = true;
+      resolve(
+        ok({
+          ask: (to, bytes, limitMs) =>
+            new Promise((answered) => {
+              const number = count++ >>> 0;
+              const question = Buffer.alloc(bytes - headersOf(to));
+              question[0] = QUESTION;
+              question.writeUInt32BE(number, 1);
+              const settle = (isHeard: boolean): void => {
+                clearTimeout(timer);
+                waiting.delete(number);
+                answered(isHeard);
+              };
+              const timer = setTimeout(() => afterReading(() => settle(false)), limitMs);
+              waiting.set(number, { from: to, heard: () => settle(true) });
+              socket.send(question, port, to, lost);
+            }),
+          isUp: (to, limitMs) => isRefused(to, port, limitMs),
+          close: () => socket.close(),
+        }),
+      );
+    });
+  });
+
+/** On a busy machine the time may be up while the answer waits to be read. */
+const afterReading = (act: () => void): void => void setImmediate(act);
+
+/** Nothing listens there over TCP, and a kernel that lives says so. */
+const isRefused = (host: string, port: number, limitMs: number): Promise<boolean> =>
+  new Promise((resolve) => {
+    const socket = connect({ host, port });
+    const settle = (isUp: boolean): void => {
+      socket.destroy();
+      resolve(isUp);
+    };
+    socket.setTimeout(limitMs, () => afterReading(() => settle(false)));
+    socket.on('connect', () => settle(true));
+    socket.on('error', ({ code }: NodeJS.ErrnoException) => settle(code === 'ECONNREFUSED'));
+  });

@@ -1,0 +1,59 @@
+// Who put which element into the kernel's sets, so that what one pod leaves behind takes nothing from the next. Pure.
+
+import type { PacketChange } from '../nftables/ruleset.ts';
+
+export type Element = Extract<PacketChange, { readonly type: 'element' }>;
+
+export interface ElementLedger {
+  /** These are all elements of `owner` from now on. An address that another one had belongs to the last who came. */
+  readonly replace: (owner: string, elements: readonly Element[]) => readonly PacketChange[];
+  readonly add: (owner: string, element: Element) => readonly PacketChange[];
+  /** The sets are gone, with all that is in them. */
+  readonly forget: (sets: ReadonlySet<string>) => void;
+  readonly owners: () => Iterable<string>;
+  /** The number of elements in all sets. */
+  readonly size: () => number;
+}
+
+const nameOf = ({ in: set, key }: Element): string => `${set} ${key}`;
+
+export function createElementLedger(): ElementLedger {
+  const owned = new Map<string, Map<string, Element>>();
+  const ownerOf = new Map<string, string>();
+
+  const add = (owner: string, element: Element): readonly PacketChange[] => {
+    const name = nameOf(element);
+    const own = owned.get(owner) ?? new Map<string, Element>();
+    const isThere = ownerOf.get(name) === owner && own.get(name)?.value === element.value;
+    owned.set(owner, own.set(name, element));
+    ownerOf.set(name, owner);
+    return isThere ? [] : [element];
+  };
+  const drop = (owner: string, name: string): readonly PacketChange[] => {
+    const { in: set, key } = owned.get(owner)!.get(name)!;
+    owned.get(owner)!.delete(name);
+    if (owned.get(owner)!.size === 0) owned.delete(owner);
+    if (ownerOf.get(name) !== owner) return [];
+    ownerOf.delete(name);
+    return [{ type: 'no-element', in: set, key }];
+  };
+
+  return {
+    add,
+    replace: (owner, elements) => {
+      const wanted = new Set(elements.map(nameOf));
+      const old = [...(owned.get(owner)?.keys() ?? [])].filter((name) => !wanted.has(name));
+      return [
+        ...old.flatMap((name) => drop(owner, name)),
+        ...elements.flatMap((element) => add(owner, element)),
+      ];
+    },
+    forget: (sets) => {
+      for (const [owner, own] of owned) {
+        for (const [name, element] of own) if (sets.has(element.in)) drop(owner, name);
+      }
+    },
+    owners: () => [...owned.keys()],
+    size: () => ownerOf.size,
+  };
+}

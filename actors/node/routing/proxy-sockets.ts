@@ -1,0 +1,92 @@
+// Decides which sockets this peer opens for each route. Pure.
+
+import type { Route } from './route-table.ts';
+import { familyOf, needsFront } from './services/frontends.ts';
+import type { Side } from './services/frontends.ts';
+
+export interface FrontPlaces {
+  /** The loopback address, which only this machine can reach. */
+  readonly frontAddress: string;
+  /** The address of NodePorts. */
+  readonly nodeAddress: string;
+  /** Whether the cluster addresses of Services are local to this machine. */
+  readonly hasClusterAddresses: boolean;
+}
+
+export interface FrontSocket {
+  /** A unique name. */
+  readonly name: string;
+  readonly routeKey: string;
+  readonly host: string;
+  readonly port: number;
+  /** Whether another port may be used when this one is taken. */
+  readonly isMovable: boolean;
+  readonly protocol: 'TCP' | 'UDP';
+  readonly side: Side;
+  /**
+   * - connections: those for the Service come here.
+   * - rest: the kernel leads connections here for the endpoints that it does not reach.
+   * - health: load balancers ask here whether this machine has pods of the Service.
+   */
+  readonly takes: 'connections' | 'rest' | 'health';
+}
+
+/** `isKernel` says that the kernel leads all addresses of Services, but for the one on loopback. */
+export function socketsOf(
+  route: Route,
+  places: FrontPlaces,
+  isKernel: boolean,
+): readonly FrontSocket[] {
+  const { key: routeKey, port, protocol, nodePort, clusterIP, clusterIPs, outside } = route;
+  if (protocol === 'SCTP') return [];
+  const socket = (
+    what: string,
+    host: string,
+    at: number,
+    more: Partial<FrontSocket> = {},
+  ): FrontSocket => ({
+    name: `${routeKey}${what}`,
+    routeKey,
+    host,
+    port: at,
+    isMovable: false,
+    protocol,
+    side: 'inside',
+    takes: 'connections',
+    ...more,
+  });
+  const { healthPort } = outside;
+  const health =
+    healthPort === undefined || !places.hasClusterAddresses
+      ? []
+      : [
+          socket(` health ${healthPort}`, places.nodeAddress, healthPort, {
+            protocol: 'TCP',
+            takes: 'health',
+          }),
+        ];
+  const own = socket('', places.frontAddress, port, { isMovable: true });
+  if (isKernel) {
+    const sides = outside.isLocal ? (['inside', 'outside'] as const) : (['inside'] as const);
+    const rests = clusterIPs.flatMap((host) =>
+      sides
+        .filter((side) => needsFront(route, side, familyOf(host)))
+        .map((side) => socket(restName(side, host), host, 0, { side, takes: 'rest' })),
+    );
+    return [own, ...rests, ...health];
+  }
+  const atNode = { side: 'outside' } as const;
+  return [
+    own,
+    ...(nodePort === undefined
+      ? []
+      : [socket(` nodePort ${nodePort}`, places.nodeAddress, nodePort, atNode)]),
+    ...(places.hasClusterAddresses && clusterIP !== ''
+      ? [socket(` clusterIP ${clusterIP}`, clusterIP, port)]
+      : []),
+    ...health,
+  ];
+}
+
+/** What follows the route's key in the name of the socket for the rest. */
+export const restName = (side: Side, host: string): string => ` ${side} ${host}`;

@@ -1,0 +1,122 @@
+// The elements and chains that lead from one place of a Service to its endpoints. Pure.
+//
+//   services:      ADDRESS . tcp . PORT -> goto tcp-3         one of three, at random
+//   tcp-backends:  ADDRESS . PORT . 0 -> POD . PORT           and so for 1 and 2
+
+import type { Choosing, Family, PacketChange } from '../nftables/ruleset.ts';
+import { targetsOf, textOf } from './frontend-targets.ts';
+import type { FrontPlace, Target } from './frontend-targets.ts';
+import { familyOf } from './frontends.ts';
+import type { Place } from './frontends.ts';
+import { ENDPOINTS_LIMIT, slotKeys, slotsFor } from './slot-keys.ts';
+import { stickyChoice } from './session-affinity.ts';
+
+export type Kept = Extract<PacketChange, { type: 'element' | 'chain' | 'set' }>;
+
+export interface PlaceRules {
+  readonly kept: readonly Kept[];
+  readonly place: Pick<Place, 'address' | 'port' | 'protocol'>;
+  /** Its endpoints as `ADDRESS PORT`, to find the flows to others. */
+  readonly targets: ReadonlySet<string>;
+}
+
+/** Before the name of a place that is only for pods and programs of this machine. */
+export const NEAR = 'near ';
+
+/** A unique name. */
+export const placeKey = ({ address, protocol, port, isNear }: Place): string =>
+  `${isNear ? NEAR : ''}${address} . ${protocol.toLowerCase()} . ${port}`;
+
+/**
+ * `front` is the port of the front at its address, if one is open, and `of` whose place it is. Undefined when nothing is
+ * to be reached.
+ */
+export function placeRules(
+  place: Place,
+  front: FrontPlace | undefined,
+  of?: string,
+  choosing: Choosing = 'numbers',
+): PlaceRules | undefined {
+  const family = familyOf(place.address);
+  const targets = targetsOf(place, family, front).slice(0, ENDPOINTS_LIMIT);
+  if (targets.length === 0) return undefined;
+  const { address, port, isNear, isSticky, staySeconds: seconds, sources } = place;
+  const protocol = place.protocol.toLowerCase();
+  // Other places may need the same chains and addresses.
+  const owned = of === undefined ? {} : { of };
+  const { chain, kept } = isSticky
+    ? stickyChoice(targets, { family, protocol, of: of ?? placeKey(place), seconds })
+    : choiceByChance(place, targets, choosing, owned);
+  const guard = guardOf(family, chain, place);
+  const allowed = sources.filter((source) => familyOf(source) === family);
+  const key = `${address} . ${protocol} . ${port}`;
+  const unique = [...new Map(targets.map((target) => [target.address, target])).values()];
+  return {
+    place,
+    targets: new Set(targets.map(textOf)),
+    kept: [
+      ...kept,
+      ...(guard === undefined ? [] : [guard]),
+      {
+        type: 'element',
+        in: isNear ? 'near-services' : 'services',
+        key,
+        value: `goto ${guard?.name ?? chain}`,
+        ...owned,
+      },
+      ...allowed.map((source): Kept => ({
+        type: 'element',
+        in: `${protocol}-sources`,
+        key: `${address} . ${port} . ${source}`,
+        ...owned,
+      })),
+      // With a single one, or the same each time, nothing is better than an answer.
+      ...(place.isRetried === true && unique.length > 1 && !isSticky && choosing === 'numbers'
+        ? [{ type: 'element', in: 'retried', key: address } as const]
+        : []),
+      ...unique.flatMap(({ address: at, among }): Kept[] => {
+        if (among === undefined) return [];
+        return [{ type: 'element', in: among, key: among === 'itself' ? `${at} . ${at}` : at }];
+      }),
+    ],
+  };
+}
+
+/** One chain serves all places with as many endpoints, which are elements of a map. */
+function choiceByChance(
+  { address, port, protocol: name, isNear }: Place,
+  targets: readonly Target[],
+  choosing: Choosing,
+  owned: { readonly of?: string },
+): { readonly chain: string; readonly kept: readonly Kept[] } {
+  const family = familyOf(address);
+  const protocol = name.toLowerCase();
+  const isOne = new Set(targets.map(textOf)).size === 1;
+  const count = isOne ? 1 : slotsFor(targets.length, choosing);
+  const { map, lookup, keyOf } = slotKeys(choosing, protocol, { count, isNear });
+  const chain = `${isNear ? 'near-' : ''}${protocol}-${count}`;
+  const rule = `dnat ${family} to ${family} daddr . ${protocol} dport . ${lookup} map @${map}`;
+  const slots = Array.from({ length: count }, (_, slot): Kept => {
+    const target = targets[slot % targets.length]!;
+    const key = `${address} . ${port} . ${keyOf(slot)}`;
+    return { type: 'element', in: map, key, value: `${target.address} . ${target.port}`, ...owned };
+  });
+  return { chain, kept: [{ type: 'chain', name: chain, rules: [rule] }, ...slots] };
+}
+
+/** Lets only some come to a chain: clients from certain ranges, or those who mean this machine. */
+function guardOf(
+  family: Family,
+  chain: string,
+  { sources, isNamed, protocol: name }: Place,
+): Extract<Kept, { type: 'chain' }> | undefined {
+  if (isNamed === true) {
+    const rules = [`fib daddr type local goto ${chain}`];
+    return { type: 'chain', name: `here-${chain}`, rules };
+  }
+  if (sources.length === 0) return undefined;
+  const protocol = name.toLowerCase();
+  const source = `${family} daddr . ${protocol} dport . ${family} saddr`;
+  const rules = [`${source} @${protocol}-sources goto ${chain}`, 'drop'];
+  return { type: 'chain', name: `only-${chain}`, rules };
+}

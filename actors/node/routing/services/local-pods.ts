@@ -1,0 +1,102 @@
+// Leads the host ports of this machine's pods to them, and tells the kernel which pods are here.
+
+import type { Stored } from '../../../kinds/kinds.ts';
+import { canonicalAddress } from '../../../values/cidr.ts';
+import { specialIpProblems } from '../../../values/ip-addresses.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import type { TransportProtocol } from '../route-table.ts';
+import type { KernelServices } from './kernel-services.ts';
+import type { Place } from './frontends.ts';
+
+/** Pods in the machine's own network have none, nor those that have ended. */
+function ownAddress({ spec, status }: Stored<'Pod'>): string | undefined {
+  const hasEnded = status?.phase === 'Succeeded' || status?.phase === 'Failed';
+  // Only addresses may get into rules and commands, whoever has written the status.
+  const podIP = canonicalAddress(status?.podIP ?? '');
+  const isOwn = spec?.hostNetwork !== true && !hasEnded && podIP !== undefined;
+  return isOwn && specialIpProblems(podIP).length === 0 ? podIP : undefined;
+}
+
+export function hostPortPlaces(
+  pod: Stored<'Pod'>,
+  nodeAddresses: readonly string[],
+): readonly Place[] {
+  const podIP = ownAddress(pod);
+  if (podIP === undefined) return [];
+  const containers = [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])];
+  return containers.flatMap(({ ports = [] }) =>
+    ports.flatMap(({ hostPort = 0, hostIP = '', containerPort, protocol = 'TCP' }): Place[] => {
+      if (hostPort === 0) return [];
+      const wanted = hostIP === '' ? '::' : canonicalAddress(hostIP);
+      if (wanted === undefined) return [];
+      const isAny = ['0.0.0.0', '::'].includes(wanted);
+      return (isAny ? nodeAddresses : [wanted]).map((address) => ({
+        ...(!isAny && { isNamed: true }),
+        address,
+        port: hostPort,
+        protocol: protocol as TransportProtocol,
+        isNear: false,
+        isSticky: false,
+        staySeconds: 0,
+        sources: [],
+        endpoints: [
+          { node: '', podUid: pod.metadata?.uid ?? '', port: containerPort, addresses: [podIP] },
+        ],
+        side: 'inside',
+      }));
+    }),
+  );
+}
+
+/**
+ * Tells the kernel of the pods here, and of their ports, but for what `isKept`: a pod that took the ports of the peer
+ * would cut it off, and then do the same at the next machine. `stray` hears of ports at addresses that this machine does
+ * not have. Call `refresh` when the answers of `isKept` change.
+ */
+export function followPodsHere(
+  view: Pick<ObjectView, 'podsOnNode' | 'watch'>,
+  node: string,
+  nodeAddresses: readonly string[],
+  kernel: Pick<KernelServices, 'put' | 'putPod' | 'isOwnAddress'>,
+  isKept: (place: Place, pod: Stored<'Pod'>) => boolean,
+  stray: (pod: string, address: string) => void,
+): { readonly refresh: () => void; readonly stop: () => void } {
+  const addresses = new Map<string, string>();
+  /** By pod, the addresses that it named, and that were looked at. */
+  const named = new Map<string, ReadonlySet<string>>();
+  const examine = (pod: Stored<'Pod'>, places: readonly Place[]): void => {
+    const { uid = '', namespace, name } = pod.metadata ?? {};
+    const before = named.get(uid);
+    const all = new Set(places.flatMap(({ address, isNamed }) => (isNamed ? [address] : [])));
+    if (all.size === 0) return void named.delete(uid);
+    named.set(uid, all);
+    for (const address of all) {
+      if (before?.has(address) === true) continue;
+      void kernel.isOwnAddress(address).then((isOwn) => {
+        if (!isOwn) stray(`${namespace}/${name}`, address);
+      });
+    }
+  };
+  const put = (pod: Stored<'Pod'>, isHere: boolean): void => {
+    const uid = pod.metadata?.uid ?? '';
+    const places = isHere ? hostPortPlaces(pod, nodeAddresses) : [];
+    const free = places.filter((place) => !isKept(place, pod));
+    kernel.put(`pod ${uid}`, free, () => undefined);
+    examine(pod, free);
+    const [old, next] = [addresses.get(uid), isHere ? ownAddress(pod) : undefined];
+    if (old === next) return;
+    addresses.delete(uid);
+    // Another pod may have it already.
+    if (old !== undefined && ![...addresses.values()].includes(old)) kernel.putPod(old, false);
+    if (next === undefined) return;
+    addresses.set(uid, next);
+    kernel.putPod(next, true);
+  };
+  const refresh = (): void => view.podsOnNode(node).forEach((pod) => put(pod, true));
+  refresh();
+  const stop = view.watch(['Pod'], ({ object, previous }) => {
+    const pod = (object ?? previous) as Stored<'Pod'> | undefined;
+    if (pod?.spec?.nodeName === node) put(pod, object !== undefined);
+  });
+  return { refresh, stop };
+}

@@ -1,0 +1,37 @@
+// Runs commands for the network in a kept shell, and tells once which programs are missing.
+
+import type { Logger } from '../../../../runtime/index.ts';
+import type { NetworkLinks } from '../pod-network/network-links.ts';
+import type { MachineShell } from './machine-shell.ts';
+
+export function createKeptShell(shell: NetworkLinks, log: Logger): MachineShell {
+  const told = new Set<string>();
+  let isClosed = false;
+  const notice = (said: string): void => {
+    for (const [, missing = ''] of said.matchAll(/(\S+): (?:command )?not found/g)) {
+      if (told.has(missing)) continue;
+      told.add(missing);
+      log.warn('the network of Services needs a program that is not here', {
+        why: `there is no program ${missing}: install its package`,
+      });
+    }
+  };
+  return {
+    run: (commands) => {
+      // It would start once more.
+      if (isClosed) return;
+      void shell.run(commands).then((done) => done.ok || notice(done.error.message));
+    },
+    ask: async (command) => {
+      if (isClosed) return '';
+      const said = await shell.ask(`{ { ${command}; } 2>&1; }`);
+      if (!said.ok) return '';
+      notice(said.value);
+      return said.value;
+    },
+    close: () => {
+      isClosed = true;
+      shell.close();
+    },
+  };
+}

@@ -1,0 +1,103 @@
+// How a client stays with its endpoint, also when others come: the kernel remembers it there for a time. Pure.
+//
+//   stay-…   a client in the set clients-A -> at-A, one in clients-B -> at-B, a new one by a hash of its address, or by
+//            chance where clients shall be spread anew after a shorter time than usual
+//   at-A     puts the client into clients-A, and leads it to POD . PORT
+//
+// All peers hash alike, so a new client comes to the same endpoint by whatever machine.
+
+import { createHash } from 'node:crypto';
+import { hash32 } from '../../../kinds/values/stable-hash.ts';
+import type { Family, PacketChange } from '../nftables/ruleset.ts';
+import { USUAL_STAY_SECONDS } from '../route-table.ts';
+import { textOf } from './frontend-targets.ts';
+import type { Target } from './frontend-targets.ts';
+
+/** Into how many parts new clients are divided: two for each endpoint, within these limits. */
+const PARTS = { least: 64, most: 512 };
+
+export interface StickyPlace {
+  readonly family: Family;
+  /** In nft's words: `tcp`. */
+  readonly protocol: string;
+  /** Whose place it is. All its places have the same clients. */
+  readonly of: string;
+  /** How long a client is remembered after its last connection began. */
+  readonly seconds: number;
+}
+
+export type StickyRule = Extract<PacketChange, { type: 'chain' | 'set' }>;
+
+/** The chain that chooses, and all that it needs with it. */
+export function stickyChoice(
+  targets: readonly Target[],
+  place: StickyPlace,
+): { readonly chain: string; readonly kept: readonly StickyRule[] } {
+  const ways = new Map(targets.map((target) => [textOf(target), wayTo(target, place)]));
+  const known = [...ways.values()].map(
+    ({ clients, at }) => `${place.family} saddr @${clients.name} goto ${at.name}`,
+  );
+  const choice = chainOf('stay', [...known, firstChoice(targets, ways, place)]);
+  const kept = [...ways.values()].flatMap(({ clients, at }) => [clients, at]);
+  return { chain: choice.name, kept: [...kept, choice] };
+}
+
+interface Way {
+  readonly clients: Extract<StickyRule, { type: 'set' }>;
+  readonly at: Extract<StickyRule, { type: 'chain' }>;
+}
+
+function wayTo(target: Target, { family, protocol, of, seconds }: StickyPlace): Way {
+  const { among, identity, address, port } = target;
+  // A front has another port after each start of its peer, and its clients come back all the same.
+  const who = among === undefined ? 'front' : `${identity} ${port}`;
+  const type = family === 'ip' ? 'ipv4_addr' : 'ipv6_addr';
+  const clients = {
+    type: 'set',
+    name: nameOf('clients', [of, protocol, who]),
+    holds: `type ${type}; flags dynamic,timeout;`,
+  } as const;
+  const host = family === 'ip' ? address : `[${address}]`;
+  const at = chainOf('at', [
+    // A rule of its own: where the set is full, the client is led all the same.
+    `update @${clients.name} { ${family} saddr timeout ${seconds}s }`,
+    `meta l4proto ${protocol} dnat ${family} to ${host}:${port}`,
+  ]);
+  return { clients, at };
+}
+
+function firstChoice(
+  targets: readonly Target[],
+  ways: ReadonlyMap<string, Way>,
+  { family, seconds }: StickyPlace,
+): string {
+  const goTo = (target: Target): string => `goto ${ways.get(textOf(target))!.at.name}`;
+  if (ways.size === 1) return goTo(targets[0]!);
+  const wanted = 2 ** Math.ceil(Math.log2(targets.length * 2));
+  const count = Math.min(PARTS.most, Math.max(PARTS.least, wanted));
+  const parts = Array.from(
+    { length: count },
+    (_, part) => `${part} : ${goTo(firstFor(part, targets))}`,
+  );
+  const part =
+    seconds < USUAL_STAY_SECONDS
+      ? `numgen random mod ${count}`
+      : `jhash ${family} saddr mod ${count} seed 0x5ce1`;
+  return `${part} vmap { ${parts.join(', ')} }`;
+}
+
+/** Rendezvous hashing: when an endpoint goes, only its own parts move. What differs most stands first in the hash. */
+const firstFor = (part: number, targets: readonly Target[]): Target =>
+  targets
+    .map((target) => ({ target, rank: hash32(`${part} ${target.identity}`) }))
+    .reduce((best, next) => (next.rank < best.rank ? next : best)).target;
+
+/** Named by its content, so that places with the same rules share them. */
+const chainOf = (what: string, rules: readonly string[]): Way['at'] => ({
+  type: 'chain',
+  name: nameOf(what, rules),
+  rules,
+});
+
+const nameOf = (what: string, content: readonly string[]): string =>
+  `${what}-${createHash('sha256').update(content.join('\n')).digest('hex').slice(0, 20)}`;

@@ -1,0 +1,54 @@
+// Finds flows that the kernel still leads where a Service no longer is, or where nobody was when they began. Pure.
+//
+//   flow: udp 10.96.0.9 80 -> 10.244.1.2 8080          the place that was asked, and who answers
+
+import type { Family } from '../nftables/ruleset.ts';
+
+export interface Flow {
+  readonly protocol: string;
+  readonly address: string;
+  readonly port: string;
+  /** `ADDRESS PORT`. */
+  readonly target: string;
+}
+
+/** TCP connections end by themselves, but not while nobody has answered. */
+const UNANSWERED = '--state SYN_SENT';
+
+const FLOW =
+  's/^\\([a-z]*\\) .*src=[^ ]* dst=\\([^ ]*\\) sport=[0-9]* dport=\\([0-9]*\\).* src=\\([^ ]*\\) dst=[^ ]* sport=\\([0-9]*\\) .*/\\1 \\2 \\3 \\4 \\5/p';
+
+/** Prints each way that flows take once, however many take it. */
+export const lookForFlows = (family: Family, protocols: Iterable<string>): string => {
+  const lists = Array.from(protocols, (protocol) => {
+    const state = protocol === 'tcp' ? ` ${UNANSWERED}` : '';
+    return `conntrack -L -f ${family === 'ip' ? 'ipv4' : 'ipv6'} -p ${protocol}${state}`;
+  });
+  return `{ ${lists.join('; ')}; } | sed -n '${FLOW}' | sort -u`;
+};
+
+/** `leadsTo` gives the targets of a place, as `ADDRESS PORT`; undefined for one that is no Service's. */
+export function strayFlows(
+  printed: string,
+  leadsTo: (place: Omit<Flow, 'target'>) => ReadonlySet<string> | undefined,
+): readonly Flow[] {
+  return printed.split('\n').flatMap((line) => {
+    const [protocol = '', address = '', port = '', ...answering] = line.trim().split(' ');
+    if (answering.length !== 2) return [];
+    const target = answering.join(' ');
+    const targets = leadsTo({ protocol, address, port });
+    if (targets === undefined || targets.has(target)) return [];
+    // Where nobody is now either, a new flow would be the same.
+    return targets.size === 0 && target === `${address} ${port}`
+      ? []
+      : [{ protocol, address, port, target }];
+  });
+}
+
+export function endFlow({ protocol, address, port, target }: Flow): string {
+  const family = address.includes(':') ? 'ipv6' : 'ipv4';
+  const state = protocol === 'tcp' ? ` ${UNANSWERED}` : '';
+  const [from, at] = target.split(' ');
+  const flow = `--orig-dst ${address} --orig-port-dst ${port} --reply-src ${from} --reply-port-src ${at}`;
+  return `conntrack -D -f ${family} -p ${protocol} ${flow}${state} >/dev/null`;
+}

@@ -1,0 +1,74 @@
+// Listens for the datagrams of Services: those of one client are one connection, until it is silent for long.
+
+import { createSocket } from 'node:dgram';
+import { failed, ok, SkeinError } from '../../../runtime/index.ts';
+import { createDatagramStream } from '../../objects/containers/datagram-stream.ts';
+import type { DatagramStream } from '../../objects/containers/datagram-stream.ts';
+import type { FrontListener } from './proxy-listener.ts';
+import { socketErrorCode } from './tcp-proxy-listener.ts';
+
+/** The most clients of one socket at a time; others have no answer. */
+const CLIENTS_LIMIT = 10_000;
+/** A client that is silent for this time, or at most twice as long, begins anew. */
+const SILENCE_MS = 120_000;
+
+interface Client extends DatagramStream {
+  isSilent: boolean;
+}
+
+export function createUdpFrontListener(): FrontListener {
+  return {
+    listen: (host, port, onConnection) =>
+      new Promise((resolve) => {
+        const socket = createSocket(host.includes(':') ? 'udp6' : 'udp4');
+        const clients = new Map<string, Client>();
+        const begin = (key: string, address: string, from: number): Client => {
+          const conversation = createDatagramStream(
+            (datagram) => {
+              client.isSilent = false;
+              if (clients.get(key) === client)
+                socket.send(datagram, from, address, () => undefined);
+            },
+            () => void clients.delete(key),
+          );
+          const client: Client = { ...conversation, isSilent: false };
+          clients.set(key, client);
+          onConnection(client.stream, address);
+          return client;
+        };
+        const sweep = setInterval(() => {
+          for (const client of clients.values()) {
+            if (client.isSilent) client.stream.destroy();
+            else client.isSilent = true;
+          }
+        }, SILENCE_MS).unref();
+        socket.on('message', (datagram, from) => {
+          // Such a client wants no answer, and sending one throws.
+          if (from.port === 0) return;
+          const key = `${from.address} ${from.port}`;
+          const known = clients.get(key);
+          if (known === undefined && clients.size >= CLIENTS_LIMIT) return;
+          const client = known ?? begin(key, from.address, from.port);
+          client.isSilent = false;
+          client.take(datagram);
+        });
+        let isBound = false;
+        // Errors may also occur later, and must not end the peer.
+        socket.on('error', (error: NodeJS.ErrnoException) => {
+          // A socket that could not be bound would stay open, and another is opened with the next attempt.
+          if (!isBound) close();
+          const message = `cannot listen on ${host}:${port}: ${error.message}`;
+          resolve(failed(new SkeinError(socketErrorCode(error), message, {}, error)));
+        });
+        const close = (): void => {
+          clearInterval(sweep);
+          for (const { stream } of clients.values()) stream.destroy();
+          socket.close();
+        };
+        socket.bind({ port, address: host, exclusive: true }, () => {
+          isBound = true;
+          resolve(ok({ port: socket.address().port, close }));
+        });
+      }),
+  };
+}

@@ -1,0 +1,54 @@
+// The port to storage drivers on this machine, as the Container Storage Interface describes them.
+
+import type { Result } from '../../../../runtime/index.ts';
+import type { Given } from '../../containers/cri/cri-client.ts';
+import type { CsiCalls, NodeServiceCapabilityRPCType } from './messages.generated.ts';
+
+export type CsiCallName = keyof CsiCalls;
+
+/**
+ * Errors: not-found, invalid, unsupported (the driver lacks this call), overloaded, timeout, and unavailable. After the
+ * last two it may be done nevertheless.
+ */
+export type CallDriver = <Name extends CsiCallName>(
+  name: Name,
+  request: Given<CsiCalls[Name]['request']>,
+) => Promise<Result<CsiCalls[Name]['response']>>;
+
+/** What a driver says of this machine. */
+export interface DriverOnNode {
+  readonly name: string;
+  /** What the driver calls this machine. */
+  readonly nodeId: string;
+  /** The most volumes that this machine can have; 0 for no limit. */
+  readonly volumeLimit: number;
+  /** Where the machine is, as labels. */
+  readonly topology: Readonly<Record<string, string>>;
+}
+
+export interface CsiDriver extends DriverOnNode {
+  readonly can: ReadonlySet<NodeServiceCapabilityRPCType>;
+  readonly call: CallDriver;
+}
+
+/** Tells the zone which drivers this machine has. */
+export interface DriverRegister {
+  /** A driver is there, and may be used once this resolves. Error: invalid, if it contradicts what the zone knows. */
+  readonly welcome: (driver: DriverOnNode) => Promise<Result<void>>;
+  /** Only these drivers are there. Asked each second, and writes only what is new. */
+  readonly keepOnly: (names: readonly string[]) => Promise<Result<void>>;
+}
+
+export interface CsiDrivers {
+  /** Undefined while no such driver is registered. */
+  readonly find: (name: string) => CsiDriver | undefined;
+  readonly close: () => void;
+}
+
+/** The directories of volumes below the one that drivers share with the node. */
+export interface DriverDirectories {
+  readonly root: string;
+  readonly make: (path: string) => Promise<Result<void>>;
+  /** Removes what a driver has left at the path, if it is empty, and the empty directories around it. */
+  readonly remove: (path: string) => Promise<Result<void>>;
+}

@@ -1,0 +1,69 @@
+// Calls a storage driver over its unix socket. Every call has a time limit.
+
+import { Client, credentials, status } from '@grpc/grpc-js';
+import type { ServiceError } from '@grpc/grpc-js';
+import protobuf from 'protobufjs/light.js';
+import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import type { Result } from '../../../../runtime/index.ts';
+import { RECONNECT } from '../../containers/cri/cri-client.ts';
+import type { CallDriver } from './csi-driver.ts';
+import { CSI_CALLS, CSI_MESSAGES } from './messages.generated.ts';
+import type { CsiCalls } from './messages.generated.ts';
+
+/** Drivers count on it: they format and check disks meanwhile. */
+const ANSWER_LIMIT_MS = 120_000;
+
+const root = protobuf.Root.fromJSON({ nested: CSI_MESSAGES });
+const READING = { longs: Number, enums: String, defaults: true, arrays: true, objects: true };
+
+export const encodeCsi = (message: string, value: object): Buffer => {
+  const type = root.lookupType(message);
+  return Buffer.from(type.encode(type.fromObject(value)).finish());
+};
+
+export const decodeCsi = (message: string, bytes: Uint8Array): object => {
+  const type = root.lookupType(message);
+  return type.toObject(type.decode(bytes), READING);
+};
+
+export interface CsiSocket {
+  readonly call: CallDriver;
+  readonly close: () => void;
+}
+
+export function openCsiSocket(path: string, limitMs = ANSWER_LIMIT_MS): CsiSocket {
+  const client = new Client(`unix://${path}`, credentials.createInsecure(), RECONNECT);
+  return {
+    call: <Name extends keyof CsiCalls>(name: Name, request: object) => {
+      const [service, there, back] = CSI_CALLS[name];
+      type Response = CsiCalls[Name]['response'];
+      const answered = new Promise<Result<Response>>((resolve) => {
+        client.makeUnaryRequest(
+          `/csi.v1.${service}/${name}`,
+          (value: object) => encodeCsi(there, value),
+          (bytes) => decodeCsi(back, bytes) as Response,
+          request,
+          { deadline: Date.now() + limitMs },
+          (error, response) =>
+            resolve(error === null ? ok(response!) : failed(refusal(name, error))),
+        );
+      });
+      // A closed client throws.
+      return answered.catch((error: unknown) => failed(asSkeinError(error)));
+    },
+    close: () => client.close(),
+  };
+}
+
+/** By name: a peer loads the library only when it has a driver to call. */
+const CODES: Readonly<Record<string, SkeinError['code']>> = {
+  NOT_FOUND: 'not-found',
+  INVALID_ARGUMENT: 'invalid',
+  FAILED_PRECONDITION: 'invalid',
+  UNIMPLEMENTED: 'unsupported',
+  RESOURCE_EXHAUSTED: 'overloaded',
+  DEADLINE_EXCEEDED: 'timeout',
+} satisfies Partial<Record<keyof typeof status, SkeinError['code']>>;
+
+const refusal = (name: string, { code, details }: ServiceError): SkeinError =>
+  new SkeinError(CODES[status[code]] ?? 'unavailable', `${name} failed: ${details}`);

@@ -1,0 +1,23 @@
+// Brings replicated volumes to this machine's pods: asks the keeper of copies to make one writable here, and mounted.
+
+import { ok } from '../../../../runtime/index.ts';
+import type { Result } from '../../../../runtime/index.ts';
+import { isReplicated, replicatedPath } from '../../../objects/storage/replicated-volumes.ts';
+import type { VolumeBringer } from '../../../objects/storage/volume-attacher.ts';
+import type { Wish } from './replica-state.ts';
+
+/** `ask` resolves once it is so. */
+export const createCopiesBringer = (
+  ask: (volume: string, wish: Wish) => Promise<Result<void>>,
+): VolumeBringer => ({
+  name: 'replicated',
+  volumeFor: ({ volume }) =>
+    volume !== undefined && isReplicated(volume)
+      ? ok({ id: volume.metadata?.name ?? '', details: {} })
+      : undefined,
+  bring: async ({ id }) => {
+    const done = await ask(id, 'here');
+    return done.ok ? ok({ path: replicatedPath(id), isOwned: true }) : done;
+  },
+  takeAway: ({ id }) => ask(id, 'away'),
+});

@@ -1,0 +1,120 @@
+// The message that lets a copy connect to the other one. It has their secret, which words of a program would show to everybody on the machine. Pure.
+//
+// DRBD is configured by netlink messages, and its own program takes the secret only as a word. So this one is made here,
+// and a few lines of Perl pass it on.
+
+import { parseAddress } from '../../../values/cidr.ts';
+import type { CopyPlace } from './replica-devices.ts';
+import type { CopyStep } from './replica-steps.ts';
+import { portOf, resourceOf } from './drbd-commands.ts';
+
+/** The kernel's numbers for the command, and for groups of fields. */
+const CONNECT = 10;
+const GROUP = 1 << 15;
+const CONTEXT = 2 | GROUP;
+const SETTINGS = 5 | GROUP;
+/** Fields with this bit must not be ignored by a kernel that does not know them. */
+const MANDATORY = 1 << 14;
+
+/** Numbers as this machine has them in memory. All that can have copies begin with the lowest byte. */
+const number32 = (value: number): Buffer => {
+  const bytes = Buffer.alloc(4);
+  bytes.writeUInt32LE(value);
+  return bytes;
+};
+
+function field(type: number, content: Buffer): Buffer {
+  const bytes = Buffer.alloc(4 + Math.ceil(content.length / 4) * 4);
+  bytes.writeUInt16LE(4 + content.length, 0);
+  bytes.writeUInt16LE(type, 2);
+  content.copy(bytes, 4);
+  return bytes;
+}
+
+const setting = (type: number, value: number | string): Buffer =>
+  field(
+    type | MANDATORY,
+    typeof value === 'number' ? number32(value) : Buffer.from(`${value}\0`, 'latin1'),
+  );
+
+/** As sockets have it: IPv4 is family 2, and IPv6 is 10. */
+function socketAddress(text: string, port: number): Buffer {
+  const bytes = parseAddress(text)?.toByteArray() ?? [];
+  const isShort = bytes.length === 4;
+  const address = Buffer.alloc(isShort ? 16 : 28);
+  address.writeUInt16LE(isShort ? 2 : 10, 0);
+  address.writeUInt16BE(port, 2);
+  Buffer.from(bytes).copy(address, isShort ? 4 : 8);
+  return address;
+}
+
+/** The content of the message, behind the header that names the family. */
+export function connectMessage(
+  place: CopyPlace,
+  address: string,
+  { to, isBehind }: Pick<Extract<CopyStep, { type: 'connect' }>, 'to' | 'isBehind'>,
+): Buffer {
+  const port = portOf(place);
+  return Buffer.concat([
+    // Command and version, then the device, which the connection has none of.
+    Buffer.from([CONNECT, 1, 0, 0]),
+    number32(0xffff_ffff),
+    number32(0),
+    field(
+      CONTEXT,
+      Buffer.concat([
+        setting(2, resourceOf(place)),
+        field(3 | MANDATORY, socketAddress(address, port)),
+        field(4 | MANDATORY, socketAddress(to, port)),
+      ]),
+    ),
+    field(
+      SETTINGS,
+      Buffer.concat([
+        setting(1, place.secret),
+        setting(2, 'sha256'),
+        // Protocol C: a write is done when both copies have it.
+        setting(6, 3),
+        // A machine that says nothing is noticed after two seconds.
+        setting(8, 20),
+        setting(9, 1),
+        setting(10, 5),
+        // What is newer here is thrown away.
+        ...(isBehind ? [field(25 | MANDATORY, Buffer.of(1))] : []),
+      ]),
+    ),
+  ]);
+}
+
+/**
+ * For `perl -e`: sends what it reads to the kernel's family `drbd`, and ends with what the kernel says if that is none
+ * of its words for "done".
+ */
+export const SEND_PROGRAM = `
+use strict;
+binmode STDIN;
+my $message = do { local $/; <STDIN> };
+my $kernel = pack('SSLL', 16, 0, 0, 0);
+socket(my $door, 16, 3, 16) or die "no netlink: $!\\n";
+sub ask {
+  my ($family, $words) = @_;
+  defined send($door, pack('LSSLL', 16 + length $words, $family, 1, 1, 0) . $words, 0, $kernel)
+    or die "not sent: $!\\n";
+  defined recv($door, my $said, 65536, 0) or die "no answer: $!\\n";
+  my ($type, $error) = unpack('x4 S x10 l', $said);
+  if ($type == 2) { $! = -$error; die "refused: $!\\n" }
+  return substr $said, 20;
+}
+my $found = ask(16, pack('CCS SSZ8', 3, 1, 0, 9, 2, 'drbd'));
+my $family;
+while (length $found >= 4) {
+  my ($length, $type) = unpack('SS', $found);
+  $family = unpack('x4 S', $found) if $type == 1;
+  $found = substr $found, ($length + 3) & ~3;
+}
+my $said = ask($family, $message);
+my $code = unpack('x4 l', $said);
+exit 0 if $code == 101 || $code >= 1 && $code <= 4;
+$said =~ s/[^ -~]+/ /g;
+die "($code) $said\\n";
+`;

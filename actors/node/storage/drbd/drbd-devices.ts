@@ -1,0 +1,394 @@
+// Adapter: copies as files of this machine, under devices of DRBD 8.4, which the kernel and drbd-utils of Debian bring.
+//
+//   file <- loop device <- /dev/drbdN <- ext4 <- pods
+//
+// All that is about DRBD is in this file and in drbd-commands.ts and drbd-connection.ts, because version 9 differs.
+
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:net';
+import { join } from 'node:path';
+import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import type { Result } from '../../../../runtime/index.ts';
+import { replicatedPath } from '../../../objects/storage/replicated-volumes.ts';
+import type { CopyDevices, CopyPlace, DeviceStep, MachineCopies } from './replica-devices.ts';
+import {
+  copyFiles,
+  freeLoops,
+  inOrder,
+  isMounted,
+  loopOf,
+  mountedAmong,
+  mountOf,
+  removeFile,
+  resizeFile,
+  run,
+  takeRoom,
+} from './replica-files.ts';
+import { moduleVersion, parseDevices } from './device.ts';
+import {
+  ALLOWED,
+  DISK_OPTIONS,
+  endpoint,
+  FENCE_PROGRAM,
+  fileBytes,
+  GROWING,
+  minorOf,
+  numberOf,
+  otherAddressIn,
+  resourceOf,
+} from './drbd-commands.ts';
+import { connectMessage, SEND_PROGRAM } from './drbd-connection.ts';
+import { runLimited } from './limited-program.ts';
+
+const STATE = '/proc/drbd';
+const HELPER_PARAMETER = '/sys/module/drbd/parameters/usermode_helper';
+/** The kernel keeps no longer path. */
+const HELPER_LIMIT = 79;
+/** What DRBD says where there is nothing to take down. */
+const UNKNOWN_RESOURCE = '(158)';
+const PERL_PLACES = ['/usr/bin/perl', '/usr/local/bin/perl'];
+const SETUP_PLACES = ['/lib/drbd/drbdsetup-84', '/usr/lib/drbd/drbdsetup-84'];
+/** To make a file system, to let it grow, or to mount it after a power failure. Large volumes take long. */
+const FORMAT_MS = 50_000;
+const CONNECT_MS = 12_000;
+
+const NOTHING: Promise<Result<unknown>> = Promise.resolve(ok(undefined));
+
+export interface DrbdPlaces {
+  /** For the files; on the disk for volumes. */
+  readonly directory: string;
+  readonly address: string;
+}
+
+export function createDrbdDevices({ directory, address }: DrbdPlaces): CopyDevices {
+  const helper = join(directory, 'fence-peer');
+  /** What devices connect to, as far as this run has looked or decided. */
+  const connections = new Map<number, string>();
+  let isClaimed = false;
+
+  const setup = (...words: readonly string[]): Promise<Result<string>> =>
+    run(SETUP_PLACES.find(existsSync) ?? SETUP_PLACES[0]!, ...words);
+  const fileOf = ({ number, volume }: CopyPlace, id: string): string =>
+    join(directory, `${number}.${id}.${volume}`);
+  /** Has the size of a copy before it began to grow. */
+  const growing = (place: CopyPlace): string => join(directory, `${resourceOf(place)}${GROWING}`);
+  const filesOf = ({ volume }: CopyPlace): readonly string[] =>
+    copyFiles(directory).flatMap((one) => (one.volume === volume ? [one.path] : []));
+
+  const down = async (place: CopyPlace): Promise<Result<unknown>> => {
+    connections.delete(place.number);
+    const done = await setup('down', resourceOf(place));
+    const isGone = done.ok || done.error.message.includes(UNKNOWN_RESOURCE);
+    return isGone ? ok(undefined) : done;
+  };
+  const disconnect = async (place: CopyPlace): Promise<Result<unknown>> => {
+    const to = connections.get(place.number) ?? (await connectionOf(place));
+    connections.delete(place.number);
+    if (to === undefined) return ok(undefined);
+    // Without force, the copy that is left agrees to be outdated, and could never take over.
+    return setup('disconnect', endpoint(address, place), endpoint(to, place), '--force');
+  };
+  const connectionOf = async (place: Pick<CopyPlace, 'number'>): Promise<string | undefined> => {
+    const shown = await setup('show', resourceOf(place));
+    return shown.ok ? otherAddressIn(shown.value) : undefined;
+  };
+  /** The kernel asks the helper whether this copy may go on alone; the log has said so. */
+  const aloneAllowed = async (place: CopyPlace, act: () => Promise<Result<unknown>>) => {
+    const allowed = join(directory, `${resourceOf(place)}${ALLOWED}`);
+    await writeFile(allowed, '');
+    try {
+      return await act();
+    } finally {
+      await rm(allowed, { force: true });
+    }
+  };
+  /** A run that was killed may have left some, and the log may have gone on since. */
+  const forgetAllowed = async (): Promise<void> => {
+    const left = readdirSync(directory).filter((name) => name.endsWith(ALLOWED));
+    for (const name of left) await rm(join(directory, name), { force: true });
+  };
+  const unmount = async ({ volume }: CopyPlace): Promise<Result<unknown>> =>
+    (await isMounted(volume)) ? run('umount', mountOf(volume)) : ok(undefined);
+
+  /**
+   * DRBD keeps its notes at the end of the file, and moves them when the device grows. If the machine went off just
+   * before that, they are where the end was.
+   */
+  const findNotes = async (place: CopyPlace, file: string): Promise<Result<unknown>> => {
+    const before = growing(place);
+    const loop = await loopOf(file);
+    if (!loop.ok) return loop;
+    const look = () =>
+      run('drbdmeta', String(minorOf(place)), 'v08', loop.value, 'internal', 'apply-al');
+    if (!existsSync(before)) return look();
+    const found = await inOrder(() => resizeFile(file, statSync(file).size), look);
+    const wasBytes = Number(await readFile(before, 'latin1'));
+    const done = found.ok ? found : await inOrder(() => resizeFile(file, wasBytes), look);
+    if (done.ok) await rm(before);
+    return done;
+  };
+
+  const attach = async (place: CopyPlace, id: string): Promise<Result<unknown>> => {
+    await writeFile(helper, FENCE_PROGRAM, { mode: 0o755 });
+    await writeFile(HELPER_PARAMETER, helper);
+    const [minor, resource] = [String(minorOf(place)), resourceOf(place)];
+    const loop = await loopOf(fileOf(place, id));
+    if (!loop.ok) return loop;
+    const disk = loop.value;
+    return inOrder(
+      () => down(place),
+      () => findNotes(place, fileOf(place, id)),
+      () => setup('new-resource', resource),
+      () => setup('new-minor', resource, minor, '0'),
+      () => setup('attach', minor, disk, disk, 'internal', ...DISK_OPTIONS),
+    );
+  };
+
+  const remove = (place: CopyPlace): Promise<Result<unknown>> => {
+    const files = copyFiles(directory).filter(({ number }) => number === place.number);
+    // After a long absence of this machine, the device may be that of a newer volume.
+    const isOurs = files.every(({ volume }) => volume === place.volume);
+    return inOrder(
+      () => unmount(place),
+      () => (isOurs ? down(place) : NOTHING),
+      ...filesOf(place).map((file) => () => removeFile(file)),
+      async () => ok(await rm(growing(place), { force: true })),
+    );
+  };
+
+  const make = async (place: CopyPlace, id: string): Promise<Result<unknown>> => {
+    // If it is not finished, the next look finds a copy that nobody wants.
+    const begun = fileOf(place, 'begun');
+    const made = await inOrder(
+      () => remove(place),
+      () => takeRoom(begun, fileBytes(place.sizeBytes)),
+      async () => {
+        const loop = await loopOf(begun);
+        if (!loop.ok) return loop;
+        const words = [String(minorOf(place)), 'v08', loop.value, 'internal', 'create-md'];
+        const written = await run('drbdmeta', '--force', ...words);
+        const freed = await freeLoops(begun);
+        return written.ok ? freed : written;
+      },
+      () => run('mv', begun, fileOf(place, id)),
+    );
+    if (!made.ok) await removeFile(begun);
+    return made;
+  };
+
+  /** The file that another volume has here, as it is at one moment. Both share what neither of them changes. */
+  const clone = async (place: CopyPlace, id: string, from: string): Promise<Result<unknown>> => {
+    const [source] = copyFiles(directory).filter(({ volume }) => volume === from);
+    if (source === undefined) {
+      return failed(new SkeinError('not-found', `this machine has no copy of volume ${from}`));
+    }
+    const begun = fileOf(place, 'begun');
+    const done = await inOrder(
+      () => remove(place),
+      // What programs have written, but the kernel still keeps in memory, belongs to it.
+      async () =>
+        (await isMounted(from)) ? run('sync', '-f', mountOf(from)) : run('sync', source.path),
+      () => run('cp', '--reflink=always', source.path, begun),
+      () => run('mv', begun, fileOf(place, id)),
+    );
+    if (!done.ok) await removeFile(begun);
+    return done;
+  };
+
+  /** Both machines do this, and the device is as large as the smaller copy. */
+  const enlarge = async (
+    place: CopyPlace,
+    id: string,
+    sizeBytes: number,
+  ): Promise<Result<unknown>> => {
+    const file = fileOf(place, id);
+    const before = growing(place);
+    // If it was begun before, that size counts.
+    if (!existsSync(before)) await writeFile(before, String(statSync(file).size), { flush: true });
+    const done = await inOrder(
+      () => resizeFile(file, Math.max(fileBytes(sizeBytes), statSync(file).size)),
+      // Nothing of the new part was written yet, so it need not be the same on both.
+      () => setup('resize', String(minorOf(place)), '--assume-clean'),
+    );
+    if (done.ok) await rm(before);
+    return done;
+  };
+
+  const extend = async (device: string, sizeBytes: number): Promise<Result<unknown>> => {
+    const size = await run('blockdev', '--getsize64', device);
+    if (!size.ok) return size;
+    if (Number(size.value) < sizeBytes) {
+      return failed(new SkeinError('unavailable', `${device} has not grown yet`));
+    }
+    return runLimited('resize2fs', [device], FORMAT_MS);
+  };
+
+  const connect = async (
+    place: CopyPlace,
+    step: Extract<DeviceStep, { type: 'connect' }>,
+  ): Promise<Result<unknown>> => {
+    const minor = String(minorOf(place));
+    const device = parseDevices(await readFile(STATE, 'latin1')).get(minorOf(place));
+    const marked = await inOrder(
+      () => disconnect(place),
+      // Each time it becomes writable without the other copy, it counts as newer than that.
+      () => (step.isOnly ? aloneAllowed(place, () => setup('primary', minor)) : NOTHING),
+      () => (step.isOnly && device?.role !== 'Primary' ? setup('secondary', minor) : NOTHING),
+    );
+    if (!marked.ok) return marked;
+    const message = connectMessage(place, address, step);
+    const connected = await runLimited('perl', ['-e', SEND_PROGRAM], CONNECT_MS, message);
+    if (connected.ok) connections.set(place.number, step.to);
+    return connected;
+  };
+
+  const act = async (place: CopyPlace, step: DeviceStep): Promise<Result<unknown>> => {
+    const minor = String(minorOf(place));
+    const device = `/dev/drbd${minor}`;
+    const mount = mountOf(place.volume);
+    switch (step.type) {
+      case 'remove':
+        return remove(place);
+      case 'make':
+        return make(place, step.id);
+      case 'attach':
+        return attach(place, step.id);
+      case 'clone':
+        return clone(place, step.id, step.from);
+      case 'enlarge':
+        return enlarge(place, step.id, step.sizeBytes);
+      case 'extend':
+        return extend(device, step.sizeBytes);
+      case 'connect':
+        return connect(place, step);
+      case 'break-off':
+        return disconnect(place);
+      case 'begin':
+        return setup('new-current-uuid', minor, '--clear-bitmap');
+      case 'promote':
+        return step.isAlone
+          ? aloneAllowed(place, () => setup('primary', minor))
+          : setup('primary', minor);
+      case 'resume':
+        return setup('resume-io', minor);
+      case 'cut-off':
+        await disconnect(place);
+        await setup('detach', minor, '--force');
+        // What waits to be written fails now, and whoever waited for it can end.
+        await setup('resume-io', minor);
+        return inOrder(
+          () => unmount(place),
+          () => setup('secondary', minor),
+          () => down(place),
+        );
+      case 'format':
+        return runLimited(
+          'mkfs.ext4',
+          ['-q', '-F', '-m', '0', '-E', 'nodiscard', device],
+          FORMAT_MS,
+        );
+      case 'mount':
+        return inOrder(
+          () => run('mkdir', '-p', mount),
+          async () => {
+            const words = ['-t', 'ext4', '-o', 'errors=remount-ro', device, mount];
+            const done = await runLimited('mount', words, FORMAT_MS);
+            // Its program may have been given up before the kernel was done.
+            return (await isMounted(place.volume)) ? ok(undefined) : done;
+          },
+          // Beside `lost+found`, which databases do not like in their directory.
+          () => run('mkdir', '-p', '-m', '777', replicatedPath(place.volume)),
+        );
+      case 'unmount':
+        return unmount(place);
+      default:
+        return setup('secondary', minor);
+    }
+  };
+
+  const missing = async (): Promise<string | undefined> => {
+    if (process.platform !== 'linux') return 'it does not run Linux';
+    if (process.getuid?.() !== 0) return 'its peer does not run as root';
+    if (/^(127\.|::1$)/.test(address)) return 'its peer listens on loopback only';
+    if (!SETUP_PLACES.some(existsSync)) {
+      return 'it lacks the package drbd-utils: apt-get install drbd-utils';
+    }
+    if (!PERL_PLACES.some(existsSync))
+      return 'it lacks the program perl: apt-get install perl-base';
+    if (helper.length > HELPER_LIMIT) {
+      return `the path ${helper} is too long for the kernel: use a shorter data directory`;
+    }
+    await run('modprobe', 'loop');
+    const loaded = await run('modprobe', 'drbd');
+    const version = existsSync(STATE) ? moduleVersion(readFileSync(STATE, 'latin1')) : undefined;
+    if (version === undefined) {
+      const why = loaded.ok ? '' : ` (${loaded.error.message})`;
+      return `its kernel lacks the module drbd${why}: use a kernel that has it, such as Debian's linux-image-amd64`;
+    }
+    if (!version.startsWith('8.4.')) return `its kernel has DRBD ${version}, and copies need 8.4`;
+    isClaimed ||= await claimMachine();
+    if (!isClaimed) return 'another peer of the same machine keeps the copies there';
+    await mkdir(directory, { recursive: true, mode: 0o700 });
+    await forgetAllowed();
+    return undefined;
+  };
+
+  return {
+    address,
+    missing,
+    canClone: async () => {
+      const [from, to] = ['.clone-from', '.clone-to'].map((name) => join(directory, name));
+      try {
+        await writeFile(from!, Buffer.alloc(4_096, 1));
+        return (await run('cp', '--reflink=always', from!, to!)).ok;
+      } finally {
+        for (const path of [from!, to!]) await rm(path, { force: true });
+      }
+    },
+    look: async () => {
+      try {
+        const devices = new Map(
+          [...parseDevices(await readFile(STATE, 'latin1'))].flatMap(([minor, device]) => {
+            const number = numberOf(minor);
+            return number === undefined ? [] : [[number, device] as const];
+          }),
+        );
+        for (const [number, { connection }] of devices) {
+          if (connection === 'StandAlone' || connections.has(number)) continue;
+          const to = await connectionOf({ number });
+          if (to !== undefined) connections.set(number, to);
+        }
+        const files = copyFiles(directory);
+        return ok<MachineCopies>({
+          files,
+          devices,
+          connections: new Map(connections),
+          mounted: new Set(await mountedAmong(files.map(({ volume }) => volume))),
+        });
+      } catch (error) {
+        return failed(asSkeinError(error));
+      }
+    },
+    act: async (place, step) => {
+      try {
+        const done = await act(place, step);
+        return done.ok ? ok(undefined) : done;
+      } catch (error) {
+        return failed(asSkeinError(error));
+      }
+    },
+  };
+}
+
+/** Devices and ports belong to the machine, so one of its peers has them. The claim ends with the process. */
+function claimMachine(): Promise<boolean> {
+  const claim = createServer((socket) => socket.destroy());
+  return new Promise((resolve) => {
+    claim.once('error', () => resolve(false));
+    claim.listen('\0skein-copies', () => {
+      claim.unref();
+      resolve(true);
+    });
+  });
+}

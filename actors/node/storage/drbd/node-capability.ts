@@ -1,0 +1,48 @@
+// Says on this peer's Node whether its machine can keep copies, and if not, what it lacks.
+
+import { failed, SkeinError } from '../../../../runtime/index.ts';
+import type { Result } from '../../../../runtime/index.ts';
+import type { Objects } from '../../../objects/objects.ts';
+import {
+  COPIES_ADDRESS_KEY,
+  COPIES_CLONE_KEY,
+  COPIES_MISSING_KEY,
+} from '../../../objects/storage/replicated-volumes.ts';
+
+export interface Ability {
+  /** Undefined when nothing is. */
+  readonly missing: string | undefined;
+  /** Whether it makes copies of data at one moment. */
+  readonly canClone: boolean;
+}
+
+/** Writes only what is new. */
+export async function tellAbility(
+  { node, objects, address }: { node: string; objects: Objects; address: string },
+  { missing, canClone }: Ability,
+): Promise<Result<unknown>> {
+  const object = objects.view.get('Node', '', node);
+  if (object === undefined) {
+    return failed(new SkeinError('not-found', `the zone has no Node ${node} yet`));
+  }
+  const {
+    [COPIES_ADDRESS_KEY]: toldAddress,
+    [COPIES_MISSING_KEY]: toldMissing,
+    [COPIES_CLONE_KEY]: toldClone,
+    ...others
+  } = object.metadata?.annotations ?? {};
+  const told = missing === undefined ? address : undefined;
+  const clone = canClone ? 'true' : undefined;
+  if (toldAddress === told && toldMissing === missing && toldClone === clone) {
+    return { ok: true, value: undefined };
+  }
+  const annotations = {
+    ...others,
+    ...(missing === undefined
+      ? { [COPIES_ADDRESS_KEY]: address }
+      : { [COPIES_MISSING_KEY]: missing }),
+    ...(clone !== undefined && { [COPIES_CLONE_KEY]: clone }),
+  };
+  const next = { ...object, metadata: { ...object.metadata, annotations } };
+  return objects.write([{ type: 'update', kind: 'Node', object: next }]);
+}

@@ -1,0 +1,109 @@
+// Adapter: the files of copies, the loop devices that make disks of them, and where these are mounted.
+
+import { readdirSync, statSync } from 'node:fs';
+import { readFile, rm, statfs } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import type { Result } from '../../../../runtime/index.ts';
+import { REPLICATED_MOUNTS } from '../../../objects/storage/replicated-volumes.ts';
+import { runLimited } from './limited-program.ts';
+
+/** For one command. A step has a few of them. */
+const COMMAND_MS = 12_000;
+
+export const run = (program: string, ...words: readonly string[]): Promise<Result<string>> =>
+  runLimited(program, words, COMMAND_MS);
+
+/** Stops at the first that fails. */
+export async function inOrder(
+  ...steps: readonly (() => Promise<Result<unknown>>)[]
+): Promise<Result<unknown>> {
+  for (const step of steps) {
+    const done = await step();
+    if (!done.ok) return done;
+  }
+  return ok(undefined);
+}
+
+export interface CopyFile {
+  readonly number: number;
+  readonly id: string;
+  readonly volume: string;
+  readonly path: string;
+}
+
+/** NUMBER.ID.VOLUME */
+const FILE = /^(\d+)\.([0-9a-z-]+)\.(.+)$/;
+
+export const copyFiles = (directory: string): readonly CopyFile[] =>
+  readdirSync(directory).flatMap((name) => {
+    const [, number, id, volume] = FILE.exec(name) ?? [];
+    if (volume === undefined) return [];
+    return [{ number: Number(number), id: id!, volume, path: join(directory, name) }];
+  });
+
+async function loopsOf(file: string): Promise<Result<readonly string[]>> {
+  const said = await run('losetup', '--noheadings', '--output', 'NAME', '--associated', file);
+  return said.ok ? ok(said.value.split(/\s+/).filter((name) => name !== '')) : said;
+}
+
+/** The loop device of a file, which is made if there is none. */
+export async function loopOf(file: string): Promise<Result<string>> {
+  const known = await loopsOf(file);
+  if (!known.ok) return known;
+  const [first] = known.value;
+  if (first !== undefined) return ok(first);
+  const made = await run('losetup', '--show', '--find', file);
+  if (!made.ok) return made;
+  const loop = made.value.trim();
+  // Some file systems, such as those in memory, have no direct access. Then it works without.
+  await run('losetup', '--direct-io=on', loop);
+  return ok(loop);
+}
+
+export async function freeLoops(file: string): Promise<Result<unknown>> {
+  const known = await loopsOf(file);
+  return known.ok ? inOrder(...known.value.map((loop) => () => run('losetup', '-d', loop))) : known;
+}
+
+export async function removeFile(file: string): Promise<Result<unknown>> {
+  const freed = await freeLoops(file);
+  if (freed.ok) await rm(file, { force: true });
+  return freed;
+}
+
+/**
+ * Takes all the room of a file at once: a copy must not fail because others have filled the disk. If there is not enough,
+ * it takes nothing, because a disk that is full even for a moment harms everybody on it.
+ */
+export async function takeRoom(file: string, bytes: number): Promise<Result<unknown>> {
+  const { bavail, bsize } = await statfs(dirname(file));
+  const missing = bytes - (statSync(file, { throwIfNoEntry: false })?.size ?? 0) - bavail * bsize;
+  if (missing <= 0) return run('fallocate', '--length', String(bytes), file);
+  const why = `the disk of ${dirname(file)} lacks ${Math.ceil(missing / 2 ** 20)} MiB for this copy`;
+  return failed(new SkeinError('too-large', why));
+}
+
+/** Changes the size of a file and of its loop device. */
+export async function resizeFile(file: string, bytes: number): Promise<Result<unknown>> {
+  const isLarger = bytes > statSync(file).size;
+  return inOrder(
+    () => (isLarger ? takeRoom(file, bytes) : run('truncate', '--size', String(bytes), file)),
+    async () => {
+      const loop = await loopOf(file);
+      return loop.ok ? run('losetup', '--set-capacity', loop.value) : loop;
+    },
+  );
+}
+
+/** The pods' users can enter all directories above. */
+export const mountOf = (volume: string): string => join(REPLICATED_MOUNTS, volume);
+
+/** Not in the peer's own thread: the kernel lets nobody read its table while anybody mounts. */
+export async function mountedAmong(volumes: readonly string[]): Promise<readonly string[]> {
+  const table = volumes.length === 0 ? '' : await readFile('/proc/self/mountinfo', 'utf8');
+  return volumes.filter((volume) => table.includes(` ${mountOf(volume)} `));
+}
+
+export const isMounted = async (volume: string): Promise<boolean> =>
+  (await mountedAmong([volume])).length > 0;

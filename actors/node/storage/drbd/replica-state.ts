@@ -1,0 +1,125 @@
+// What this run of the peer knows of one replicated volume, put together from log and machine.
+
+import type { Result } from '../../../../runtime/index.ts';
+import { isNodeReady } from '../../../kinds/core/node-status.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import type { Decision, IsLost } from '../../../objects/storage/replica-decisions.ts';
+import { copiesAddress } from '../../../objects/storage/replicated-volumes.ts';
+import type { ReadCopies } from '../../../objects/storage/volume-replicas.ts';
+import type { CopyPlace, MachineCopies } from './replica-devices.ts';
+import type { CopyNeeds, CopyStep, SeenCopy } from './replica-steps.ts';
+
+/** Two machines that start together meet within this time. */
+const CONNECT_MS = 5_000;
+const REFUSALS_LIMIT = 5;
+const ATTACHES_LIMIT = 3;
+
+/** What the log hears once these are done. If that fails, they are done once more, which harms nothing. */
+export const HEARD: Partial<Record<CopyStep['type'], Decision>> = {
+  // No pod has seen it yet.
+  format: 'formatted',
+  enlarge: 'enlarged',
+  extend: 'extended',
+};
+
+export type Settle = (done: Result<void>) => void;
+
+/** `here`: a pod needs the volume. `away`: none does any more. */
+export type Wish = 'here' | 'away';
+
+export interface Work {
+  wish: Wish | undefined;
+  isBusy: boolean;
+  waiting: readonly { readonly settle: Settle; readonly untilMs: number }[];
+  /** What the volume waits for. */
+  why: string | undefined;
+  /** Since when the copy has not seen the other one. */
+  lonelySinceMs: number | undefined;
+  /** At which revision the log made this machine the writer, or said that it may go on alone. */
+  takenAt: number | undefined;
+  aloneAt: number | undefined;
+  /** How often the copies were connected without meeting, and how often this one could not be set up. */
+  refusals: number;
+  failedAttaches: number;
+}
+
+export const freshWork = (): Work => ({
+  wish: undefined,
+  isBusy: false,
+  waiting: [],
+  why: undefined,
+  lonelySinceMs: undefined,
+  takenAt: undefined,
+  aloneAt: undefined,
+  refusals: 0,
+  failedAttaches: 0,
+});
+
+/** `outcome` has the revision of a decision. */
+export function noteOutcome(work: Work, step: CopyStep, outcome: Result<number | undefined>): void {
+  const { type } = step;
+  const revision = outcome.ok ? outcome.value : undefined;
+  const isAlone = type === 'decide' && step.decision === 'alone';
+  if (isAlone || (type === 'decide' && step.decision === 'take')) work.takenAt = revision;
+  if (isAlone) work.aloneAt = revision;
+  if (type === 'connect') work.refusals++;
+  if (type === 'make' && outcome.ok) [work.refusals, work.failedAttaches] = [0, 0];
+  if (type === 'attach') work.failedAttaches = outcome.ok ? 0 : work.failedAttaches + 1;
+}
+
+export interface FoundCopy {
+  readonly place: CopyPlace;
+  /** Undefined when the volume is gone. */
+  readonly read: ReadCopies | undefined;
+  readonly copy: SeenCopy;
+}
+
+export function findCopy(
+  volume: string,
+  records: ReadonlyMap<string, ReadCopies>,
+  { files, devices, connections, mounted }: MachineCopies,
+): FoundCopy {
+  const read = records.get(volume);
+  const own = files.filter((file) => file.volume === volume);
+  const { number = own[0]?.number ?? -1, sizeBytes = 0, secret = '' } = read?.copies ?? {};
+  // While this machine was away, the number of a volume that is gone may have been given to another one.
+  const isOthers =
+    read === undefined && [...records.values()].some(({ copies }) => copies.number === number);
+  return {
+    place: { volume, number, sizeBytes, secret },
+    read,
+    copy: {
+      made: own.map(({ id }) => id),
+      device: isOthers ? undefined : devices.get(number),
+      connectsTo: isOthers ? undefined : connections.get(number),
+      isMounted: mounted.has(volume),
+    },
+  };
+}
+
+export function needsOf(
+  work: Work,
+  node: string,
+  view: Pick<ObjectView, 'get'>,
+  isLost: IsLost,
+  { read, copy: { device } }: FoundCopy,
+  nowMs: number,
+): Omit<CopyNeeds, 'isLeaving'> {
+  const isTogether = device !== undefined && device.otherRole !== 'Unknown';
+  work.lonelySinceMs = isTogether ? undefined : (work.lonelySinceMs ?? nowMs);
+  if (isTogether) [work.refusals, work.aloneAt] = [0, undefined];
+  const other = read?.copies.copies.find((copy) => copy.node !== node)?.node ?? '';
+  const machine = view.get('Node', '', other);
+  const isNew = nowMs - (work.lonelySinceMs ?? nowMs) < CONNECT_MS;
+  return {
+    wish: work.wish,
+    otherAddress: machine && copiesAddress(machine),
+    isWriterLost: read?.copies.writer !== undefined && isLost(read.copies.writer),
+    isOtherExpected: machine !== undefined && isNodeReady(machine) && isNew,
+    isTaken: read !== undefined && work.takenAt === read.revision,
+    isAloneSure: read !== undefined && work.aloneAt === read.revision,
+    isRefused: work.refusals >= REFUSALS_LIMIT,
+    isUnreadable: work.failedAttaches >= ATTACHES_LIMIT,
+    isAwaited: work.waiting.length > 0,
+  };
+}

@@ -1,0 +1,322 @@
+// Keeps this machine's copies of replicated volumes: looks at devices and log, does the next step of each volume, looks again.
+//
+//   look --> one step for each volume, all at once --> look
+//     ^ a second has passed, the log has changed, a pod comes or goes
+
+import type { Store } from '../../../../consensus/index.ts';
+import { prefixEnd } from '../../../../consensus/index.ts';
+import { failed, ok, SkeinError, unreachable } from '../../../../runtime/index.ts';
+import type { Actor, Context, Result } from '../../../../runtime/index.ts';
+import { watchAlways } from '../../../objects/store/resumable-watch.ts';
+import type { Objects } from '../../../objects/objects.ts';
+import { decide, lostIn } from '../../../objects/storage/replica-decisions.ts';
+import type { Decision } from '../../../objects/storage/replica-decisions.ts';
+import {
+  allCopies,
+  copiesKey,
+  COPIES_PREFIX,
+  encodeCopies,
+  unchangedCopies,
+} from '../../../objects/storage/volume-replicas.ts';
+import type { ReadCopies } from '../../../objects/storage/volume-replicas.ts';
+import type { CopyDevices, DeviceStep, MachineCopies } from './replica-devices.ts';
+import { nextStep } from './replica-steps.ts';
+import type { CopyStep } from './replica-steps.ts';
+import { findCopy, freshWork, HEARD, needsOf, noteOutcome } from './replica-state.ts';
+import type { FoundCopy, Settle, Wish, Work } from './replica-state.ts';
+import { tellAbility } from './node-capability.ts';
+
+export interface CopiesArgs {
+  readonly node: string;
+  readonly store: Pick<Store, 'view' | 'watch' | 'transact' | 'barrier'>;
+  readonly objects: Objects;
+  readonly devices: CopyDevices;
+}
+
+interface Seen {
+  readonly records: ReadonlyMap<string, ReadCopies>;
+  readonly machine: MachineCopies;
+}
+
+export type CopiesMessage =
+  | { readonly type: 'look' }
+  | { readonly type: 'looked'; readonly seen: Result<Seen> }
+  | {
+      readonly type: 'wish';
+      readonly volume: string;
+      readonly wish: Wish;
+      readonly settle: Settle;
+    }
+  | {
+      readonly type: 'done';
+      readonly volume: string;
+      readonly step: CopyStep;
+      /** The revision of what the log took in. */
+      readonly outcome: Result<number | undefined>;
+    }
+  /** This machine leaves the zone: `settle` is called once nothing of its copies is left. */
+  | { readonly type: 'leave'; readonly settle: Settle }
+  | { readonly type: 'ask-machine' }
+  | { readonly type: 'able'; readonly missing: Result<string | undefined> };
+
+interface State {
+  readonly args: CopiesArgs;
+  readonly works: Map<string, Work>;
+  isLooking: boolean;
+  /** What this machine lacks; undefined when it keeps copies. */
+  missing: string | undefined;
+  /** Set once this machine leaves. */
+  leaving: Settle | undefined;
+  readonly stop: () => void;
+}
+
+type Doing = Context<CopiesMessage>;
+
+/** While a pod has a volume here or waits for one: so long may its writes stop unnoticed. */
+const BUSY_LOOK_MS = 250;
+const IDLE_LOOK_MS = 2_000;
+const ASK_MACHINE_MS = 60_000;
+/** A pod hears then what it waits for, and asks again. */
+const PATIENCE_MS = 40_000;
+const BARRIER_MS = 2_000;
+
+/** These must not be decided from an old copy of the log. */
+const NEEDS_NEWS: ReadonlySet<CopyStep['type']> = new Set(['remove', 'make', 'clone', 'cut-off']);
+/** Worth a line: they change what happens when a machine dies. */
+const TOLD: ReadonlySet<string> = new Set([
+  'alone',
+  'complete',
+  'behind',
+  'cut-off',
+  'make',
+  'clone',
+  'extend',
+]);
+
+export const copiesActor: Actor<CopiesMessage, State, CopiesArgs> = {
+  start: (args, ctx) => {
+    const look = (): void => ctx.self.tell({ type: 'look' });
+    const stop = watchAlways(args.store, COPIES_PREFIX, prefixEnd(COPIES_PREFIX), {
+      events: look,
+      skipped: look,
+    });
+    ctx.self.tell({ type: 'ask-machine' });
+    const missing = 'its peer is starting';
+    return { args, works: new Map(), isLooking: false, missing, leaving: undefined, stop };
+  },
+  receive: (state, message, ctx) => {
+    switch (message.type) {
+      case 'look':
+        look(state, ctx);
+        return state;
+      case 'looked':
+        state.isLooking = false;
+        looked(state, message.seen, ctx);
+        return state;
+      case 'wish': {
+        const work = workOn(state, message.volume);
+        if (message.wish !== work.wish) {
+          const why = 'another pod wants the opposite meanwhile';
+          for (const { settle } of work.waiting) settle(failed(new SkeinError('conflict', why)));
+          work.waiting = [];
+        }
+        work.wish = message.wish;
+        const untilMs = ctx.clock.monotonicMs() + PATIENCE_MS;
+        work.waiting = [...work.waiting, { settle: message.settle, untilMs }];
+        if (state.missing !== undefined) refuseAll(state);
+        look(state, ctx);
+        return state;
+      }
+      case 'done':
+        done(state, message, ctx);
+        return state;
+      case 'leave':
+        state.leaving = message.settle;
+        // Without any, there is nothing to wait for.
+        if (state.missing === undefined) look(state, ctx);
+        else message.settle(ok(undefined));
+        return state;
+      case 'ask-machine': {
+        const { devices } = state.args;
+        ctx.run(
+          async () => {
+            const missing = await devices.missing();
+            const canClone = missing === undefined && (await devices.canClone());
+            const { address } = devices;
+            const told = await tellAbility({ ...state.args, address }, { missing, canClone });
+            return told.ok ? ok(missing) : told;
+          },
+          (missing) => ({ type: 'able', missing }),
+        );
+        return state;
+      }
+      case 'able': {
+        const { missing } = message;
+        if (missing.ok) state.missing = missing.value;
+        if (!missing.ok || state.missing !== undefined) {
+          ctx.after('machine', missing.ok ? ASK_MACHINE_MS : BARRIER_MS, { type: 'ask-machine' });
+        }
+        look(state, ctx);
+        return state;
+      }
+      default:
+        return unreachable(message);
+    }
+  },
+  stopped: ({ works, stop }) => {
+    stop();
+    const why = new SkeinError('unavailable', 'the keeper of copies is starting anew');
+    for (const { waiting } of works.values()) for (const { settle } of waiting) settle(failed(why));
+  },
+};
+
+function workOn({ works }: State, volume: string): Work {
+  const work = works.get(volume) ?? freshWork();
+  works.set(volume, work);
+  return work;
+}
+
+function refuseAll({ works, missing }: State): void {
+  const why = new SkeinError('unavailable', `this machine keeps no copies: ${missing}`);
+  for (const work of works.values()) {
+    for (const { settle } of work.waiting) settle(failed(why));
+    work.waiting = [];
+  }
+}
+
+function look(state: State, ctx: Doing): void {
+  if (state.isLooking || state.missing !== undefined) return;
+  state.isLooking = true;
+  const { store, devices } = state.args;
+  ctx.run(
+    async (): Promise<Seen> => {
+      // Read before the devices are looked at: what is decided from both then fails if the log has gone on.
+      const records = allCopies(store.view);
+      const machine = await devices.look();
+      if (!machine.ok) throw machine.error;
+      return { records, machine: machine.value };
+    },
+    (seen) => ({ type: 'looked', seen }),
+  );
+}
+
+function looked(state: State, seen: Result<Seen>, ctx: Doing): void {
+  if (!seen.ok) {
+    ctx.log.warn('the copies of volumes here are not seen', { why: seen.error.message });
+    ctx.after('look', IDLE_LOOK_MS, { type: 'look' });
+    return;
+  }
+  const { records, machine } = seen.value;
+  const { node } = state.args;
+  const own = [...records].flatMap(([volume, { copies }]) =>
+    copies.copies.some((copy) => copy.node === node) ? [volume] : [],
+  );
+  const volumes = new Set([
+    ...own,
+    ...machine.files.map(({ volume }) => volume),
+    ...state.works.keys(),
+  ]);
+  let isInUse = false;
+  for (const volume of volumes) {
+    const work = workOn(state, volume);
+    const found = findCopy(volume, records, machine);
+    isInUse ||= found.copy.device?.role === 'Primary' || work.waiting.length > 0;
+    if (!work.isBusy) goOn(state, found, work, ctx);
+    const isOver = found.read === undefined && found.copy.made.length === 0;
+    if (isOver && !work.isBusy && work.waiting.length === 0) state.works.delete(volume);
+  }
+  if (volumes.size > 0) ctx.after('look', isInUse ? BUSY_LOOK_MS : IDLE_LOOK_MS, { type: 'look' });
+  if (machine.files.length === 0) state.leaving?.(ok(undefined));
+}
+
+function goOn({ args, leaving }: State, found: FoundCopy, work: Work, ctx: Doing): void {
+  const { place, read, copy } = found;
+  const { volume } = place;
+  const nowMs = ctx.clock.monotonicMs();
+  const { view } = args.objects;
+  const needs = {
+    ...needsOf(work, args.node, view, lostIn(view, args.store.view), found, nowMs),
+    isLeaving: leaving !== undefined,
+  };
+  const step = nextStep(read?.copies, args.node, copy, needs);
+  if (step.type === 'rest') work.why = step.why;
+  if (step.type === 'rest' && step.why === undefined) settleAll(work, ok(undefined));
+  const late = work.waiting.filter(({ untilMs }) => untilMs <= nowMs);
+  work.waiting = work.waiting.filter(({ untilMs }) => untilMs > nowMs);
+  const why = new SkeinError('unavailable', work.why ?? 'its copies are being set up');
+  for (const { settle } of late) settle(failed(why));
+  if (step.type === 'rest') return;
+  work.isBusy = true;
+  ctx.run(
+    (): Promise<Result<number | undefined>> =>
+      step.type === 'decide' ? propose(args, found, step.decision) : act(args, found, step),
+    (outcome) => ({ type: 'done', volume, step, outcome }),
+  );
+}
+
+function done(
+  state: State,
+  { volume, step, outcome }: Extract<CopiesMessage, { type: 'done' }>,
+  ctx: Doing,
+): void {
+  const work = workOn(state, volume);
+  work.isBusy = false;
+  const what = step.type === 'decide' ? step.decision : step.type;
+  noteOutcome(work, step, outcome);
+  if (!outcome.ok) {
+    // The next look is soon enough.
+    work.why = outcome.error.message;
+    ctx.log.debug('a step for a copy is not done yet', { volume, step: what, why: work.why });
+    return;
+  }
+  if (TOLD.has(what)) ctx.log.info('a copy of a volume has changed', { volume, step: what });
+  look(state, ctx);
+}
+
+function settleAll(work: Work, outcome: Result<void>): void {
+  for (const { settle } of work.waiting) settle(outcome);
+  work.waiting = [];
+}
+
+async function propose(
+  { store, objects, node }: CopiesArgs,
+  { place: { volume }, read }: FoundCopy,
+  decision: Decision,
+): Promise<Result<number>> {
+  const next = decide(decision, read!.copies, node, lostIn(objects.view, store.view));
+  if (!next.ok) return next;
+  const written = await store.transact({
+    compare: [unchangedCopies(volume, read!)],
+    success: [{ type: 'put', key: copiesKey(volume), value: encodeCopies(next.value) }],
+  });
+  if (!written.ok) return written;
+  if (written.value.succeeded) return ok(written.value.revision);
+  return failed(new SkeinError('conflict', 'the zone has decided something else meanwhile'));
+}
+
+async function act(
+  args: CopiesArgs,
+  found: FoundCopy,
+  step: DeviceStep,
+): Promise<Result<number | undefined>> {
+  const { store, devices } = args;
+  const { place, read } = found;
+  if (NEEDS_NEWS.has(step.type)) {
+    const current = await store.barrier(BARRIER_MS);
+    if (!current.ok) return current;
+    // Also a record that only a later release can read keeps its data here.
+    if (store.view.get(copiesKey(place.volume))?.modRevision !== read?.revision) {
+      return failed(new SkeinError('conflict', 'the log has gone on'));
+    }
+  }
+  const done = await devices.act(place, step);
+  if (!done.ok) {
+    // Once, so that the claim can say why it does not grow.
+    const isFull = step.type === 'enlarge' && done.error.code === 'too-large';
+    if (isFull && read?.copies.full?.includes(args.node) !== true)
+      await propose(args, found, 'full');
+    return done;
+  }
+  const decision = HEARD[step.type];
+  return decision === undefined ? ok(undefined) : propose(args, found, decision);
+}

@@ -1,0 +1,116 @@
+// Brings disks of iSCSI targets. One that is written to is on one machine at a time.
+//
+//   first pod: the zone knows who has it --> logged in --> formatted, if it is empty --> mounted
+//   last pod:  unmounted --> logged out --> the zone knows that it is free
+
+import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import type { Result } from '../../../../runtime/index.ts';
+import { isPodTerminal } from '../../../kinds/pod/pod-status.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import type { AskedVolume, VolumeBringer } from '../../../objects/storage/volume-attacher.ts';
+import { isForManyNodes } from '../../../objects/storage/volume-holders.ts';
+import type { IscsiDisk, IscsiDisks } from './iscsi-disk.ts';
+import { chapOf, diskId, diskOf, secretOf } from './iscsi-request.ts';
+import type { VolumeHolding } from '../../containers/volumes/volume-holding.ts';
+import type { VolumeMounts } from '../../containers/volumes/volume-mounts.ts';
+
+export interface IscsiVolumesOptions {
+  readonly view: Pick<ObjectView, 'get' | 'list'>;
+  readonly disks: IscsiDisks;
+  readonly mounts: VolumeMounts;
+  readonly holding: VolumeHolding;
+}
+
+const USUAL_FILE_SYSTEM = 'ext4';
+
+export function createIscsiVolumes(options: IscsiVolumesOptions): VolumeBringer {
+  const { view, disks, mounts, holding } = options;
+
+  const mount = async (
+    { id, isReadOnly }: IscsiDisk,
+    device: string,
+    { source, volume }: AskedVolume,
+  ): Promise<Result<string>> => {
+    const wanted = source.iscsi?.fsType || undefined;
+    const forEmpty = isReadOnly ? undefined : (wanted ?? USUAL_FILE_SYSTEM);
+    const found = await disks.fileSystem(device, forEmpty);
+    if (!found.ok) return found;
+    const type = found.value;
+    if (wanted !== undefined && wanted !== type) {
+      const why = `the disk holds ${type}, and fsType says ${wanted}: correct that, or empty the disk`;
+      return failed(new SkeinError('invalid', why));
+    }
+    const said = [...(volume?.spec?.mountOptions ?? []), ...(isReadOnly ? ['ro'] : [])];
+    return mounts.mount({ id, type, source: device, options: said });
+  };
+
+  return {
+    name: 'iscsi',
+    volumeFor: (asked) => {
+      const { source, volume } = asked;
+      if (source.iscsi === undefined) return undefined;
+      const disk = diskOf(asked, source.iscsi);
+      if (!disk.ok) return disk;
+      const { id, target, portals, isReadOnly } = disk.value;
+      const secret = secretOf(asked, source.iscsi);
+      return ok({
+        id,
+        details: {
+          target,
+          portals: portals.join(),
+          // A pod gets no disk that was opened with the password of another one.
+          secret: secret === undefined ? '' : `${secret.namespace}/${secret.name}`,
+          mode: `${volume?.spec?.volumeMode ?? 'Filesystem'},${isReadOnly ? 'ro' : 'rw'}`,
+          held: volume === undefined || isForManyNodes(volume) ? '' : (volume.metadata?.name ?? ''),
+        },
+      });
+    },
+    bring: async ({ details: { held = '' } }, asked) => {
+      const source = asked.source.iscsi!;
+      const disk = diskOf(asked, source);
+      if (!disk.ok) return disk;
+      const chap = chapOf(view, secretOf(asked, source));
+      if (!chap.ok) return chap;
+      const taken = held === '' ? withoutRival(view, asked) : await holding.take(held);
+      if (!taken.ok) return taken;
+      const device = await disks.connect({ ...disk.value, ...chap.value });
+      if (!device.ok) return device;
+      if (asked.volume?.spec?.volumeMode === 'Block') {
+        return ok({ path: device.value, isDevice: true, isOwned: false });
+      }
+      const path = await mount(disk.value, device.value, asked);
+      return path.ok ? ok({ path: path.value, isOwned: !disk.value.isReadOnly }) : path;
+    },
+    takeAway: async ({ id, details: { target = '', held = '' } }) => {
+      const unmounted = await mounts.unmount(id);
+      if (!unmounted.ok) return unmounted;
+      const left = await disks.disconnect({ id, target });
+      return left.ok && held !== '' ? holding.letGo(held) : left;
+    },
+  };
+}
+
+/**
+ * A disk that pods name themselves has no object that says who has it, so the pods do. Of two that got their nodes one after
+ * the other, the later one sees the earlier one.
+ */
+function withoutRival(
+  view: Pick<ObjectView, 'list'>,
+  { pod, source, volume }: AskedVolume,
+): Result<void> {
+  if (volume !== undefined || pod.status?.phase === 'Running') return ok(undefined);
+  const own = source.iscsi!;
+  const rival = view.list('Pod').find((other) => {
+    const { nodeName = '', volumes = [] } = other.spec ?? {};
+    if (nodeName === '' || nodeName === pod.spec?.nodeName || isPodTerminal(other)) return false;
+    return volumes.some(
+      ({ iscsi }) =>
+        iscsi !== undefined &&
+        diskId(iscsi) === diskId(own) &&
+        !(iscsi.readOnly === true && own.readOnly === true),
+    );
+  });
+  if (rival === undefined) return ok(undefined);
+  const why = `a pod on node ${rival.spec?.nodeName} names the same disk, and only one machine may have a disk that is written to: end one of the pods, or give both readOnly`;
+  return failed(new SkeinError('conflict', why));
+}

@@ -1,0 +1,140 @@
+// Reaches disks of iSCSI targets by the kernel and open-iscsi. Each disk has sessions of its own, one for each portal.
+//
+// Whatever talks to a target or touches a device is a program with a time limit, so a dead target holds up nobody here.
+
+import { setTimeout as delay } from 'node:timers/promises';
+import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import type { Logger, Result } from '../../../../runtime/index.ts';
+import type { IscsiDisk, IscsiDisks } from './iscsi-disk.ts';
+import { fileSystemOn } from '../../containers/volumes/disk/device-format.ts';
+import {
+  doneIfGone,
+  interfaceOf,
+  recordWords,
+  removeRecords,
+  writeRecords,
+} from './iscsi-records.ts';
+import { multipathOf, sessionsOf } from './iscsi-sessions.ts';
+import type { Session } from './iscsi-sessions.ts';
+import { runWithin } from '../../containers/volumes/disk/limited-program.ts';
+import { refusalOf } from '../../containers/volumes/disk/volume-programs.ts';
+
+const LOGIN_LIMIT_MS = 25_000;
+const DEVICE_LIMIT_MS = 15_000;
+
+const within = (program: string, ...words: readonly string[]): Promise<Result<string>> =>
+  runWithin(DEVICE_LIMIT_MS, program, words);
+
+const devicesOf = (sessions: readonly Session[]): readonly string[] =>
+  sessions.flatMap(({ devices }) => devices);
+
+const asResult = <T>(done: Promise<Result<T>>): Promise<Result<T>> =>
+  done.catch((error: unknown) => failed(asSkeinError(error)));
+
+export const createNodeIscsiDisks = (log: Logger): IscsiDisks => ({
+  connect: (disk) => asResult(connect(disk, log)),
+  fileSystem: (device, forEmpty) => asResult(fileSystemOn(device, forEmpty)),
+  disconnect: (disk) => asResult(disconnect(disk, log)),
+});
+
+async function connect(disk: IscsiDisk, log: Logger): Promise<Result<string>> {
+  const refused = refusalOf('iscsi');
+  if (refused !== undefined) return failed(new SkeinError('unsupported', refused));
+  // Where they are built in, or nobody can load them, the next steps tell.
+  for (const module of ['iscsi_tcp', 'sd_mod']) await within('modprobe', module);
+  const sessions = (): readonly Session[] => sessionsOf(interfaceOf(disk));
+  if (sessions().length === 0) {
+    const done = await logIn(disk, log);
+    if (!done.ok) return done;
+  }
+  const scans = await Promise.all(
+    sessions()
+      .filter(({ devices }) => devices.length === 0)
+      .map(({ scan }) => within('sh', '-c', 'echo "0 0 $1" > "$2"', 'sh', String(disk.lun), scan)),
+  );
+  const ways = await untilFound(sessions);
+  const [first] = ways;
+  if (first === undefined) {
+    const unasked = scans.find((scan) => !scan.ok);
+    if (unasked !== undefined) return unasked;
+    const why = `target ${disk.target} shows this machine no disk with lun ${disk.lun}: check the number, and who may use it`;
+    return failed(new SkeinError('not-found', why));
+  }
+  // Its daemon would come too late: a device that is mounted is not joined with others any more.
+  if (ways.length > 1 && multipathOf(ways) === undefined) {
+    for (const way of ways) await within('multipath', `/dev/${way}`);
+  }
+  const device = `/dev/${multipathOf(ways)?.device ?? first}`;
+  // Even to mount a file system for reading may write to it.
+  const guarded = disk.isReadOnly ? await within('blockdev', '--setro', device) : ok('');
+  return guarded.ok ? ok(device) : guarded;
+}
+
+async function logIn(disk: IscsiDisk, log: Logger): Promise<Result<unknown>> {
+  const written = await writeRecords(disk);
+  if (!written.ok) return written;
+  const troubles = await Promise.all(
+    disk.portals.map(async (portal) => {
+      const words = [...recordWords(disk), `--portal=${portal}`, '--login'];
+      const done = await runWithin(LOGIN_LIMIT_MS, 'iscsiadm', words);
+      return done.ok ? [] : [`${portal}: ${reasonIn(done.error.message)}`];
+    }),
+  );
+  const why = troubles.flat().join('; ');
+  if (troubles.every(({ length }) => length > 0)) {
+    return failed(new SkeinError('unavailable', `cannot log in to ${disk.target} at ${why}`));
+  }
+  if (why !== '')
+    log.warn('a disk is reached by some of its portals only', { target: disk.target, why });
+  return ok(undefined);
+}
+
+/** iscsiadm says much around it. */
+function reasonIn(said: string): string {
+  if (/iscsid|iSCSI daemon/.test(said)) return 'iscsid does not run: systemctl enable --now iscsid';
+  return /reported error \(\d+ - ([^)]+)\)/.exec(said)?.[1] ?? said;
+}
+
+const LOOKS = 50;
+const LOOK_MS = 100;
+
+/** The kernel makes the device of a disk a moment after it has found it. */
+async function untilFound(sessions: () => readonly Session[]): Promise<readonly string[]> {
+  for (let left = LOOKS; left > 0; left--) {
+    if (sessions().every(({ devices }) => devices.length > 0)) break;
+    await delay(LOOK_MS);
+  }
+  return devicesOf(sessions());
+}
+
+async function disconnect(
+  disk: Pick<IscsiDisk, 'id' | 'target'>,
+  log: Logger,
+): Promise<Result<void>> {
+  const sessions = (): readonly Session[] => sessionsOf(interfaceOf(disk));
+  const ways = devicesOf(sessions());
+  const joined = multipathOf(ways);
+  const device = joined?.device ?? ways[0];
+  if (device !== undefined) {
+    const flushed = await within('blockdev', '--flushbufs', `/dev/${device}`);
+    // A target that is only slow gets all. One that is gone would keep the volume here for ever.
+    const isSlow = !flushed.ok && flushed.error.code === 'timeout';
+    if (isSlow && sessions().some(({ isAlive }) => isAlive)) return flushed;
+    if (!flushed.ok) log.warn('a disk is left without its last writes', { target: disk.target });
+  }
+  // If this fails, it has no ways any more after the next step.
+  if (joined !== undefined) await within('multipath', '-f', joined.name);
+  const ended = await Promise.all(
+    sessions().map(async ({ number }) => {
+      const words = ['--mode=session', `--sid=${number}`, '--logout'];
+      return doneIfGone(await runWithin(LOGIN_LIMIT_MS, 'iscsiadm', words));
+    }),
+  );
+  if (sessions().length > 0) {
+    const why = ended.find((one) => !one.ok)?.error.message ?? 'the kernel still has a session';
+    return failed(new SkeinError('unavailable', `cannot log out of ${disk.target}: ${why}`));
+  }
+  if (refusalOf('iscsi') !== undefined) return ok(undefined);
+  const removed = await removeRecords(disk);
+  return removed.ok ? ok(undefined) : removed;
+}

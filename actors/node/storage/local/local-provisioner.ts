@@ -1,0 +1,219 @@
+// Creates and removes local volumes on this node, one after the other.
+//
+// If the peer stops halfway, its next run repeats the step: a directory may be created twice, and is removed before its
+// volume is.
+
+import type { Store } from '../../../../consensus/index.ts';
+import { failed, randomUuid, SkeinError, unreachable } from '../../../../runtime/index.ts';
+import type { Actor, Context, Random, Result } from '../../../../runtime/index.ts';
+import { recordEvent } from '../../../objects/event-recording.ts';
+import type { KindId } from '../../../kinds/kinds.ts';
+import { objectKey, storeKey } from '../../../objects/store/object-keys.ts';
+import type { ObjectChange, Objects, ObjectWrite } from '../../../objects/objects.ts';
+import {
+  localVolumeName,
+  nodeOfLocalVolume,
+  SELECTED_NODE,
+  withoutDirectory,
+} from '../../../objects/storage/volume-claims.ts';
+import { madeVolume, stepForClaim, stepForVolume } from './local-provisioning.ts';
+import type { LocalStep } from './local-provisioning.ts';
+import type { NodeVolumes } from '../../containers/volumes/node-volumes.ts';
+import type { VolumeDisk } from '../../containers/volumes/volume-disk.ts';
+
+export interface LocalProvisionerArgs {
+  readonly nodeName: string;
+  readonly objects: Objects;
+  readonly store: Pick<Store, 'barrier'>;
+  readonly disk: VolumeDisk;
+  readonly volumes: Pick<NodeVolumes, 'isClaimUsed'>;
+}
+
+/** KIND/NAMESPACE/NAME of a claim or a volume, or `SWEEP`. */
+type Key = string;
+
+/** It waits for its turn like the others, or it could remove a directory that is just being made. */
+const SWEEP: Key = 'sweep';
+
+export type LocalProvisionerMessage =
+  | { readonly type: 'look'; readonly key: Key }
+  | { readonly type: 'done'; readonly key: Key; readonly outcome: Result<unknown> };
+
+interface State extends LocalProvisionerArgs {
+  /** The keys to check; it contains only names, so its size is bounded by the number of claims and volumes. */
+  readonly waiting: Set<Key>;
+  isBusy: boolean;
+  readonly stopWatching: () => void;
+}
+
+type Doing = Context<LocalProvisionerMessage>;
+
+const COMPONENT = 'skein.dev/local';
+/** A failed step, or a directory that a pod still uses, is tried again after this time. */
+const RETRY_MS = 2_000;
+const BARRIER_MS = 5_000;
+
+const keyOf = (kind: KindId, namespace = '', name = ''): Key => `${kind}/${namespace}/${name}`;
+
+export const localProvisioner: Actor<LocalProvisionerMessage, State, LocalProvisionerArgs> = {
+  start: (args, ctx) => {
+    const { view } = args.objects;
+    const look = (key: Key): void => ctx.self.tell({ type: 'look', key });
+    const stopWatching = view.watch(['PersistentVolumeClaim', 'PersistentVolume'], (change) => {
+      for (const key of keysOf(change)) look(key);
+    });
+    for (const kind of ['PersistentVolumeClaim', 'PersistentVolume'] as const) {
+      for (const { metadata } of view.list(kind)) {
+        look(keyOf(kind, metadata?.namespace, metadata?.name));
+      }
+    }
+    look(SWEEP);
+    return { ...args, waiting: new Set(), isBusy: false, stopWatching };
+  },
+  receive: (state, message, ctx) => {
+    switch (message.type) {
+      case 'look':
+        state.waiting.add(message.key);
+        work(state, ctx);
+        return state;
+      case 'done': {
+        const { key, outcome } = message;
+        state.isBusy = false;
+        if (!outcome.ok) {
+          ctx.log.debug('storage is not settled yet', { key, why: outcome.error.message });
+          ctx.after(`look ${key}`, RETRY_MS, { type: 'look', key });
+          // The claim may have been deleted or moved to another node while its directory was created.
+          ctx.after(`look ${SWEEP}`, RETRY_MS, { type: 'look', key: SWEEP });
+        }
+        work(state, ctx);
+        return state;
+      }
+      default:
+        return unreachable(message);
+    }
+  },
+  stopped: ({ stopWatching }) => stopWatching(),
+};
+
+/** When a claim is deleted, its volume may be released. */
+function keysOf({ kind, key, object, previous }: ObjectChange): readonly Key[] {
+  if (object !== undefined) return [keyOf(kind, key.namespace, key.name)];
+  const isClaim = kind === 'PersistentVolumeClaim' && previous !== undefined;
+  return isClaim ? [keyOf('PersistentVolume', '', localVolumeName(previous))] : [];
+}
+
+function stepFor({ objects, nodeName }: State, key: Key): LocalStep | undefined {
+  const [kind, namespace, name] = key.split('/') as [KindId, string, string];
+  const { view } = objects;
+  if (kind === 'PersistentVolume') {
+    const volume = view.get(kind, '', name);
+    return volume && stepForVolume(view, volume, nodeName);
+  }
+  const claim = view.get('PersistentVolumeClaim', namespace, name);
+  return claim && stepForClaim(view, claim, nodeName);
+}
+
+function work(state: State, ctx: Doing): void {
+  for (const key of state.waiting) {
+    if (state.isBusy) return;
+    state.waiting.delete(key);
+    const task = taskFor(state, key, { nowMs: ctx.clock.wallMs(), random: ctx.random });
+    if (task === undefined) continue;
+    state.isBusy = true;
+    ctx.run(task, (outcome) => ({ type: 'done', key, outcome }));
+  }
+}
+
+function taskFor(
+  state: State,
+  key: Key,
+  moment: Moment,
+): (() => Promise<Result<unknown>>) | undefined {
+  if (key === SWEEP) return () => sweep(state);
+  const step = stepFor(state, key);
+  if (step === undefined) return undefined;
+  return () => (step.type === 'make' ? make(state, step, moment) : remove(state, step, moment));
+}
+
+interface Moment {
+  readonly nowMs: number;
+  readonly random: Random;
+}
+
+async function make(
+  { disk, objects, nodeName }: State,
+  { claim, name }: Extract<LocalStep, { type: 'make' }>,
+  moment: Moment,
+): Promise<Result<unknown>> {
+  const { nowMs, random } = moment;
+  const say = (type: 'Normal' | 'Warning', reason: string, message: string) => {
+    const regarding = { kind: 'PersistentVolumeClaim', regarding: claim } as const;
+    const said = { type, reason, message, component: COMPONENT, host: nodeName };
+    const event = recordEvent(objects.view, {
+      ...regarding,
+      ...said,
+      nowMs,
+      uid: randomUuid(random),
+    });
+    return event === undefined ? [] : [event];
+  };
+  const refuse = async (why: string): Promise<Result<never>> => {
+    const message = `failed to provision volume on node ${nodeName}: ${why}`;
+    await objects.write(say('Warning', 'ProvisioningFailed', message));
+    return failed(new SkeinError('unavailable', message));
+  };
+  if (claim.spec?.volumeMode === 'Block') return refuse('only file systems are made, no devices');
+  const path = await disk.makeClaim(name);
+  if (!path.ok) return refuse(path.error.message);
+  const made = { node: nodeName, path: path.value, nowMs, uid: randomUuid(random) };
+  const volume = madeVolume(objects.view, claim, made);
+  if ('refusal' in volume) return refuse(volume.refusal);
+  const message = `Successfully provisioned volume ${name}`;
+  const writes: readonly ObjectWrite[] = [
+    { type: 'create', kind: 'PersistentVolume', object: volume },
+    ...say('Normal', 'ProvisioningSucceeded', message),
+  ];
+  // Fails unless the claim still selects this node.
+  const key = storeKey(objectKey('PersistentVolumeClaim', claim));
+  const isSame = {
+    target: 'mod',
+    key,
+    is: '=',
+    to: Number(claim.metadata?.resourceVersion),
+  } as const;
+  return objects.write(writes, { compare: [isSame], success: [] });
+}
+
+async function remove(
+  { disk, objects, volumes }: State,
+  { volume, name, keepsData }: Extract<LocalStep, { type: 'remove' }>,
+  { nowMs }: Moment,
+): Promise<Result<unknown>> {
+  const { namespace = '', name: claim = '' } = volume.spec?.claimRef ?? {};
+  if (!keepsData) {
+    if (await volumes.isClaimUsed(namespace, claim)) {
+      return failed(new SkeinError('conflict', `a pod of this node may still use volume ${name}`));
+    }
+    const removed = await disk.removeClaim(name);
+    if (!removed.ok) return removed;
+  }
+  return objects.write([withoutDirectory(volume, nowMs)]);
+}
+
+/** Removes empty directories whose claims were deleted, or went to another node, before they got their volume. */
+async function sweep({ disk, objects, store, nodeName }: State): Promise<Result<unknown>> {
+  const current = await store.barrier(BARRIER_MS);
+  if (!current.ok) return current;
+  const { view } = objects;
+  const wanted = [
+    ...view
+      .list('PersistentVolumeClaim')
+      .filter(({ metadata }) => metadata?.annotations?.[SELECTED_NODE] === nodeName)
+      .map(localVolumeName),
+    ...view
+      .list('PersistentVolume')
+      .filter((volume) => nodeOfLocalVolume(volume) === nodeName)
+      .map(({ metadata }) => metadata?.name ?? ''),
+  ];
+  return disk.removeEmptyClaims(new Set(wanted));
+}

@@ -1,0 +1,37 @@
+// Brings directories of NFS servers: each is mounted once on this machine for all its pods.
+
+import { ok } from '../../../../runtime/index.ts';
+import type { VolumeBringer } from '../../../objects/storage/volume-attacher.ts';
+import { hash64 } from '../../../kinds/values/stable-hash.ts';
+import type { VolumeMounts } from '../../containers/volumes/volume-mounts.ts';
+
+/** How mount.nfs wants it: an IPv6 address has colons itself. */
+const sourceOf = (server: string, path: string): string =>
+  `${server.includes(':') && !server.startsWith('[') ? `[${server}]` : server}:${path}`;
+
+const TYPE = 'nfs';
+
+/**
+ * With this option, mount(8) succeeds at once and goes on in the background. The pod would write to the empty directory
+ * below.
+ */
+const LATER = 'bg';
+
+export const createNfsVolumes = (mounts: VolumeMounts): VolumeBringer => ({
+  name: TYPE,
+  volumeFor: ({ source, volume }) => {
+    if (source.nfs === undefined) return undefined;
+    const { server, path, readOnly } = source.nfs;
+    const asked = (volume?.spec?.mountOptions ?? []).join().split(',');
+    const wanted = asked.filter((option) => option !== LATER && option !== '');
+    const options = [...(readOnly === true ? ['ro'] : []), ...wanted];
+    const details = { source: sourceOf(server, path), options: options.join() };
+    // Two claims with other options for the same directory have a mount each.
+    return ok({ id: `${TYPE}-${hash64(JSON.stringify(details))}`, details });
+  },
+  bring: async ({ id, details: { source = '', options = '' } }) => {
+    const mounted = await mounts.mount({ id, type: TYPE, source, options: options.split(',') });
+    return mounted.ok ? ok({ path: mounted.value, isOwned: false }) : mounted;
+  },
+  takeAway: ({ id }) => mounts.unmount(id),
+});

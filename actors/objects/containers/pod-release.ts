@@ -1,0 +1,25 @@
+// Removes several pods from their node's allocation record, in the transaction that deletes them or after it.
+
+import type { StoreView, Transaction } from '../../../consensus/index.ts';
+import { allocationKey, readAllocation } from '../scheduling/allocation.ts';
+
+/** What the transaction that deletes these pods must also do to their allocation record; empty when they hold nothing. */
+export function releasePods(
+  records: Pick<StoreView, 'get'>,
+  node: string,
+  uids: readonly string[],
+): Pick<Transaction, 'compare' | 'success'> {
+  const key = allocationKey(node);
+  const record = records.get(key);
+  const held = Object.entries(readAllocation(record));
+  const kept = held.filter(([uid]) => !uids.includes(uid));
+  if (record === undefined || kept.length === held.length) return { compare: [], success: [] };
+  return {
+    compare: [{ target: 'mod', key, is: '=', to: record.modRevision }],
+    success: [
+      kept.length === 0
+        ? { type: 'delete', key }
+        : { type: 'put', key, value: JSON.stringify(Object.fromEntries(kept)) },
+    ],
+  };
+}

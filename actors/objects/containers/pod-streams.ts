@@ -1,0 +1,69 @@
+// The port by which the API and routing reach a pod's logs, processes and ports, on whichever peer it runs.
+
+import type { Duplex, Readable } from 'node:stream';
+import type { Result } from '../../../runtime/index.ts';
+
+export interface PodTarget {
+  /** The node that the pod is bound to. */
+  readonly node: string;
+  readonly uid: string;
+}
+
+export interface LogOptions {
+  readonly container: string;
+  readonly follow: boolean;
+  readonly previous: boolean;
+  readonly timestamps: boolean;
+  readonly tailLines?: number;
+  readonly limitBytes?: number;
+  /** Only lines from this time on, in milliseconds since the Unix epoch. */
+  readonly sinceMs?: number;
+}
+
+export interface ExecOptions {
+  readonly container: string;
+  readonly command: readonly string[];
+  readonly stdin: boolean;
+  readonly tty: boolean;
+}
+
+export interface AttachOptions {
+  readonly container: string;
+  /** Whether the client wants to write to standard input. It can if the container's spec keeps that open. */
+  readonly stdin: boolean;
+}
+
+/** A command that runs in a container, or the container's own streams. */
+export interface ExecSession {
+  /** Ending this stream ends the command's standard input. */
+  readonly stdin: NodeJS.WritableStream;
+  /** Both outputs keep what is not read yet, also beyond the command's end. */
+  readonly stdout: Readable;
+  readonly stderr: Readable;
+  readonly resize: (columns: number, rows: number) => void;
+  /**
+   * The command's exit code; an error when it could not run. For an attached container it is 0, because its status
+   * shows the exit code. It may wait for a reader of the output, and may come before the last of it was read.
+   */
+  readonly exited: Promise<Result<number>>;
+  /** Ends the command, or detaches from the container. */
+  readonly kill: () => void;
+}
+
+export interface PodStreams {
+  /** Errors: not-found (no such pod or container), unavailable (its peer cannot be reached). */
+  readonly logs: (target: PodTarget, options: LogOptions) => Promise<Result<Readable>>;
+  readonly exec: (target: PodTarget, options: ExecOptions) => Promise<Result<ExecSession>>;
+  /** Attaches to the running container's streams, from now on. Also fails with `invalid` if the driver cannot attach. */
+  readonly attach: (target: PodTarget, options: AttachOptions) => Promise<Result<ExecSession>>;
+  /**
+   * Connects to a port of the pod. With UDP, the stream is that of `datagram-stream.ts`. `client` is the address that network policies judge; without it, a peer connects
+   * for itself or for a user of the API.
+   */
+  readonly connect: (
+    target: PodTarget,
+    port: number,
+    client?: string,
+    protocol?: 'TCP' | 'UDP',
+  ) => Promise<Result<Duplex>>;
+}

@@ -1,0 +1,135 @@
+// Decides which zone may provide the volume of a claim in a shared namespace. Pure.
+//
+// Every zone has a mirror of the claim, but data does not cross zones. So the first of these that applies decides:
+//
+//   1. the zones in the claim's annotation skein.dev/zones
+//   2. the zones that have a volume for it already
+//   3. the zone to which the home zone has pinned the Deployments that mount it
+//   4. the home zone; for a claim that a StatefulSet has created, the zone of that StatefulSet
+
+import type { PodSpec } from 'kubernetes-types/core/v1.d.ts';
+import type { StoreView } from '../../../consensus/index.ts';
+import type { KubernetesObject, Stored } from '../../kinds/kinds.ts';
+import type { ObjectView } from '../objects.ts';
+import { isAuthored } from './mirrored-kinds.ts';
+import { charterOf, ownZone, sharingOf } from './charter.ts';
+import { creationOf, hasVolume, isEphemeral, volumeReports } from './volume-reports.ts';
+import { sharesOf } from './zone-records.ts';
+
+type Claim = Stored<'PersistentVolumeClaim'>;
+type Records = Pick<StoreView, 'get' | 'range'>;
+
+/** A comma-separated list of the zones whose volumes pods may use, even if these volumes are new and empty. */
+export const CLAIM_ZONES = 'skein.dev/zones';
+
+/** The names of the claims that the pod template of a workload mounts. */
+export function templateClaims(workload: KubernetesObject): readonly string[] {
+  interface WorkloadSpec {
+    readonly template?: { readonly spec?: PodSpec };
+    readonly jobTemplate?: { readonly spec?: WorkloadSpec };
+  }
+  const { spec } = workload as { readonly spec?: WorkloadSpec };
+  const { volumes = [] } = (spec?.jobTemplate?.spec ?? spec)?.template?.spec ?? {};
+  return [...new Set(volumes.flatMap((one) => one.persistentVolumeClaim?.claimName ?? []))].sort();
+}
+
+export const deploymentsMounting = (
+  view: Pick<ObjectView, 'list'>,
+  namespace: string,
+  claim: string,
+): readonly Stored<'Deployment'>[] =>
+  view.list('Deployment', namespace).filter((one) => templateClaims(one).includes(claim));
+
+/** The zones that the user has chosen. Names that no zone has are ignored, so that a typo stops nothing. */
+export function chosenZones(records: Records, { metadata }: Claim): readonly string[] {
+  const { zones = {} } = charterOf(records) ?? {};
+  const names = (metadata?.annotations?.[CLAIM_ZONES] ?? '').split(',').map((name) => name.trim());
+  return [...new Set(names)].filter((name) => Object.hasOwn(zones, name)).sort();
+}
+
+/** The zones that have a volume for the claim. A removed zone counts until another zone has one. */
+export function zonesWithVolume(records: Records, claim: Claim): readonly string[] {
+  const { namespace = '', name = '' } = claim.metadata ?? {};
+  const self = ownZone(records) ?? '';
+  // A StatefulSet creates its claims in the zone that runs it, so only their names are the same everywhere.
+  const created = isAuthored('PersistentVolumeClaim', claim) ? creationOf(claim) : undefined;
+  const others = [...volumeReports(records, namespace, name)]
+    .filter(
+      ([zone, report]) =>
+        zone !== self && report.hasVolume && report.created === (created ?? report.created),
+    )
+    .map(([zone]) => zone);
+  const members = others.filter((zone) => charterOf(records)?.zones[zone] !== undefined);
+  const present = [...(hasVolume(claim) ? [self] : []), ...members];
+  return (present.length > 0 ? present : others).sort();
+}
+
+/** The zones in which the Deployments that mount the claim run; undefined until the home zone has decided. */
+function deploymentZones(
+  view: Pick<ObjectView, 'list'>,
+  records: Records,
+  claim: Claim,
+): readonly string[] | undefined {
+  const { namespace = '', name = '' } = claim.metadata ?? {};
+  const zones = new Set<string>();
+  for (const { metadata } of deploymentsMounting(view, namespace, name)) {
+    const shared = { resource: 'deployments', namespace, name: metadata?.name ?? '' } as const;
+    const shares = sharesOf(records, shared);
+    if (shares === undefined) return undefined;
+    const isPinned = shares.claims !== undefined;
+    if (isPinned && shares.claims[name] !== creationOf(claim)) return undefined;
+    // A home zone of 0.2.0 pins nothing, and lists all zones.
+    for (const [zone, count] of Object.entries(shares.copies)) {
+      if (isPinned || count > 0) zones.add(zone);
+    }
+  }
+  return [...zones].sort();
+}
+
+export const chooseZoneCommand = ({ metadata }: Claim, zone: string): string =>
+  `skein annotate pvc ${metadata?.name} -n ${metadata?.namespace} --overwrite ${CLAIM_ZONES}=${zone}`;
+
+/** Why this zone may neither provision a volume for the claim nor start a pod on it; undefined when it may. */
+export function zoneRefusal(
+  view: Pick<ObjectView, 'list'>,
+  records: Records,
+  claim: Claim,
+): string | undefined {
+  const self = ownZone(records);
+  if (self === undefined || isEphemeral(claim)) return undefined;
+  const { namespace = '', name = '' } = claim.metadata ?? {};
+  const unlessHere = (zones: readonly string[], verb: string): string | undefined =>
+    zones.includes(self)
+      ? undefined
+      : `persistentvolumeclaim "${name}" ${verb} zone ${zones.join(', ')}, and data does not move between zones ` +
+        `(to use a separate volume in ${self} instead: ${chooseZoneCommand(claim, self)})`;
+  const chosen = chosenZones(records, claim);
+  if (chosen.length > 0) return unlessHere(chosen, 'is restricted to');
+  const holders = zonesWithVolume(records, claim);
+  if (holders.length > 0) return unlessHere(holders, 'has its volume in');
+  const sharing = sharingOf(records, namespace);
+  if (sharing === undefined || !isAuthored('PersistentVolumeClaim', claim)) return undefined;
+  const pinned = deploymentZones(view, records, claim);
+  if (pinned === undefined || pinned.length > 1) {
+    return `persistentvolumeclaim "${name}" waits until the home zone ${sharing.home} has chosen one zone for its volume`;
+  }
+  return unlessHere(pinned.length > 0 ? pinned : [sharing.home], 'gets its volume in');
+}
+
+/** The warning for a workload that is written to a shared namespace and mounts claims. */
+export function claimWarnings(
+  view: Pick<ObjectView, 'get'>,
+  records: Records,
+  workload: KubernetesObject,
+): readonly string[] {
+  const { namespace = '' } = workload.metadata ?? {};
+  if (sharingOf(records, namespace) === undefined) return [];
+  return templateClaims(workload).map((name) => {
+    const claim = view.get('PersistentVolumeClaim', namespace, name);
+    const chosen = claim === undefined ? [] : chosenZones(records, claim);
+    const zones =
+      chosen.length > 0 || claim === undefined ? chosen : zonesWithVolume(records, claim);
+    const where = zones.length === 0 ? 'one zone' : `zone ${zones.join(', ')}`;
+    return `pods that mount the claim ${name} run only in ${where}: its data does not move when a zone is evacuated or lost`;
+  });
+}

@@ -1,0 +1,31 @@
+// Whose copies others run now, from the records of this zone.
+
+import type { StoreView } from '../../../consensus/index.ts';
+import { charterOf } from './charter.ts';
+import type { Absence, Absences } from './local-replicas.ts';
+import { standingOf } from './zone-records.ts';
+
+type Records = Pick<StoreView, 'get'>;
+
+/**
+ * For which of these zones others run copies now. One that is no longer in the charter never returns. With the place of
+ * a workload in the covering order, copies whose turn has not come yet are covered by nobody.
+ */
+export const absencesOf = (view: Records, zones: readonly string[], order = ''): Absences =>
+  new Map(
+    zones.flatMap((zone) => {
+      const absence = absenceOf(view, zone, order);
+      return absence === undefined ? [] : [[zone, absence]];
+    }),
+  );
+
+function absenceOf(view: Records, zone: string, order: string): Absence | undefined {
+  const entry = charterOf(view)?.zones[zone];
+  if (entry === undefined) return { state: 'silent', covered: 1 };
+  const standing = standingOf(view, zone);
+  const isLater = standing?.wave !== undefined && order > standing.wave.upTo;
+  const covered = isLater ? 0 : (standing?.covered ?? 0);
+  if (standing?.state === 'silent') return { state: 'silent', covered };
+  if (entry.isDrained === true) return { state: 'drained', covered: 1 };
+  return covered === 0 ? undefined : { state: 'returning', covered };
+}

@@ -1,0 +1,79 @@
+// The records in which each zone reports whether it has a volume for a claim of a shared namespace.
+//
+//   /skein/zones/counts/paris/shop/claims/data    {"created":"…","hasVolume":true}
+//
+// They are stored among the counts, which peers of 0.2.0 mirror without reading them. Zones of 0.2.0 report nothing.
+
+import { prefixEnd } from '../../../consensus/index.ts';
+import type { Store, StoreView } from '../../../consensus/index.ts';
+import type { Stored } from '../../kinds/kinds.ts';
+import { controllerOf } from '../../kinds/meta/meta.ts';
+import { watchAlways } from '../store/resumable-watch.ts';
+import { SELECTED_NODE } from '../storage/volume-claims.ts';
+import { charterKey, zonesPrefix } from './charter.ts';
+import { ALL_COUNTS_PREFIX, countsPrefix } from './zone-records.ts';
+
+type Claim = Stored<'PersistentVolumeClaim'>;
+type Records = Pick<StoreView, 'get' | 'range'>;
+
+export interface VolumeReport {
+  /** The claim's creation timestamp. */
+  readonly created: string;
+  readonly hasVolume: boolean;
+}
+
+const CLAIM_RECORD = /^(?:counts\/[^/]+\/([^/]+)\/claims|shares\/([^/]+))\//;
+
+export const reportsPrefix = (zone: string, namespace: string): string =>
+  `${countsPrefix(zone)}${namespace}/claims/`;
+
+/** The claim of a generic ephemeral volume ends with its pod, so it ties no workload to a zone. */
+export const isEphemeral = (claim: Claim): boolean => controllerOf(claim)?.kind === 'Pod';
+
+/** A volume that is being provisioned counts, too. */
+export const hasVolume = ({ spec, metadata }: Claim): boolean =>
+  (spec?.volumeName ?? '') !== '' || metadata?.annotations?.[SELECTED_NODE] !== undefined;
+
+/** Tells a claim from an earlier one of its name. The uid does not: a zone that has adopted a claim keeps its own. */
+export const creationOf = ({ metadata }: Claim): string => metadata?.creationTimestamp ?? '';
+
+/** The zones of which this one has counts, including zones that were removed from the charter. */
+function reportingZones(records: Records): readonly string[] {
+  const zones: string[] = [];
+  const end = prefixEnd(ALL_COUNTS_PREFIX);
+  for (let from = ALL_COUNTS_PREFIX; ; from = prefixEnd(countsPrefix(zones.at(-1)!))) {
+    const [next] = records.range(from, end, { limit: 1 }).kvs;
+    if (next === undefined) return zones;
+    zones.push(next.key.slice(ALL_COUNTS_PREFIX.length).split('/')[0]!);
+  }
+}
+
+/** The reports about the claim with this name, by zone. */
+export const volumeReports = (
+  records: Records,
+  namespace: string,
+  name: string,
+): ReadonlyMap<string, VolumeReport> =>
+  new Map(
+    reportingZones(records).flatMap((zone) => {
+      const kv = records.get(reportsPrefix(zone, namespace) + name);
+      return kv === undefined ? [] : [[zone, JSON.parse(kv.value) as VolumeReport]];
+    }),
+  );
+
+/** Reports the namespace of each changed volume report or replica distribution; undefined when any may be affected. */
+export function watchClaimRecords(
+  store: Pick<Store, 'view' | 'watch'>,
+  changed: (namespace: string | undefined) => void,
+): () => void {
+  return watchAlways(store, zonesPrefix, prefixEnd(zonesPrefix), {
+    events: (events) => {
+      for (const { kv } of events) {
+        const [, ofReport, ofShares] = CLAIM_RECORD.exec(kv.key.slice(zonesPrefix.length)) ?? [];
+        const namespace = ofReport ?? ofShares;
+        if (namespace !== undefined || kv.key === charterKey) changed(namespace);
+      }
+    },
+    skipped: () => changed(undefined),
+  });
+}

@@ -1,0 +1,135 @@
+// Whether a machine answers requests for Ingresses: a condition of its Node, which users and a duty read.
+
+import type { NodeCondition } from 'kubernetes-types/core/v1.d.ts';
+import type { Stored } from '../../kinds/kinds.ts';
+import { findCondition, isConditionTrue } from '../../kinds/meta/conditions.ts';
+import { PROXY } from '../routing/port-claims.ts';
+import type { PortTable } from '../routing/port-table.ts';
+import type { ObjectView } from '../objects.ts';
+
+export const INGRESS_CONDITION = 'IngressReady';
+
+/** There is no such condition where nothing has to be answered. */
+export interface IngressStanding {
+  readonly isReady: boolean;
+  /** One CamelCase word. */
+  readonly reason:
+    | 'Answers'
+    /** It answers, but not all that is wanted: some ports of Gateways are taken, or the newest rules are refused. */
+    | 'AnswersInPart'
+    | 'ProxyMissing'
+    | 'PortTaken'
+    | 'PortForbidden'
+    | 'ProxyFails';
+  readonly message: string;
+}
+
+export const standingCondition = ({
+  isReady,
+  reason,
+  message,
+}: IngressStanding): Omit<NodeCondition, 'lastTransitionTime'> => ({
+  type: INGRESS_CONDITION,
+  status: isReady ? 'True' : 'False',
+  reason,
+  message,
+});
+
+/** The addresses at which a machine answers; none where it does not, or is not ready. */
+export function answersAt(node: Stored<'Node'> | undefined): readonly string[] {
+  const { conditions, addresses = [] } = node?.status ?? {};
+  const isAnswering = [INGRESS_CONDITION, 'Ready'].every((type) =>
+    isConditionTrue(conditions, type),
+  );
+  if (!isAnswering) return [];
+  const ofType = (wanted: string): readonly string[] =>
+    addresses.filter(({ type }) => type === wanted).map(({ address }) => address);
+  const outside = ofType('ExternalIP');
+  return outside.length > 0 ? outside : ofType('InternalIP');
+}
+
+/** Where Ingresses are answered, sorted. */
+export const answeringAddresses = (view: Pick<ObjectView, 'list'>): readonly string[] =>
+  [...new Set(view.list('Node').flatMap(answersAt))].sort();
+
+/** A machine that does not answer although it should. */
+export interface ClosedNode {
+  readonly node: string;
+  readonly reason: string;
+  readonly message: string;
+  /** It answers at all others. */
+  readonly port?: number;
+}
+
+export const closedNodes = (nodes: readonly Stored<'Node'>[]): readonly ClosedNode[] =>
+  nodes.flatMap(({ metadata, status }) => {
+    const condition = findCondition(status?.conditions, INGRESS_CONDITION);
+    if (condition?.status !== 'False') return [];
+    const { reason = '', message = '' } = condition;
+    return [{ node: metadata?.name ?? '', reason, message }];
+  });
+
+/** The standing of a machine that answers at all ports but these, with the reason for each. */
+export const standingWithout = (ports: ReadonlyMap<number, string>): IngressStanding => ({
+  isReady: true,
+  reason: 'AnswersInPart',
+  message: [...ports].map(([port, why]) => `port ${port}: ${why}`).join('; '),
+});
+
+/** Ports that Gateways want, and machines that answer do not have. */
+export const closedPorts = (nodes: readonly Stored<'Node'>[]): readonly ClosedNode[] =>
+  nodes.flatMap(({ metadata, status }) => {
+    const condition = findCondition(status?.conditions, INGRESS_CONDITION);
+    if (condition?.reason !== 'AnswersInPart') return [];
+    return [...(condition.message ?? '').matchAll(/port (\d+): ([^;]+)/g)].map(
+      ([, port, message]) => ({
+        node: metadata?.name ?? '',
+        reason: 'PortTaken',
+        message: message!,
+        port: Number(port),
+      }),
+    );
+  });
+
+/** So many machines are named. */
+const NAMED_LIMIT = 3;
+
+export const toldOf = (closed: readonly ClosedNode[]): string =>
+  closed
+    .slice(0, NAMED_LIMIT)
+    .map(({ node, message }) => `${node}: ${message}`)
+    .join('; ');
+
+/** The machines on which another object owns a port that the proxy listens on. */
+export function portsOfOthers(
+  nodes: readonly Stored<'Node'>[],
+  table: PortTable,
+): readonly ClosedNode[] {
+  const wanted = [...table.contested.values()].flatMap(
+    (queue) => queue.find(({ claimant }) => claimant === PROXY) ?? [],
+  );
+  return wanted.flatMap(({ protocol, port }) =>
+    nodes.flatMap((node) => {
+      const rivals = answersAt(node).flatMap(
+        (address) => table.rivalOf(PROXY, { address, protocol, port }) ?? [],
+      );
+      const message = `port ${port} belongs to ${rivals[0]}`;
+      return rivals.length === 0
+        ? []
+        : { node: node.metadata?.name ?? '', reason: 'PortTaken', message, port };
+    }),
+  );
+}
+
+/** The addresses of the machines that answer on at least one of these ports, sorted. */
+export function addressesFor(
+  nodes: readonly Stored<'Node'>[],
+  ports: readonly number[],
+  closed: readonly ClosedNode[],
+): readonly string[] {
+  const taken = new Set(closed.map(({ node, port }) => `${node} ${port}`));
+  const open = nodes.filter(({ metadata }) =>
+    ports.some((port) => !taken.has(`${metadata?.name} ${port}`)),
+  );
+  return [...new Set(open.flatMap(answersAt))].sort();
+}

@@ -1,0 +1,21 @@
+// PodMonitors and ServiceMonitors, where their definitions exist: in which namespaces they have pods scraped. Pure.
+
+import type { CustomKind, KubernetesObject } from '../../kinds/kinds.ts';
+
+export const POD_MONITOR: CustomKind = 'podmonitors.monitoring.coreos.com';
+export const SERVICE_MONITOR: CustomKind = 'servicemonitors.monitoring.coreos.com';
+
+/** A definition may let anything pass here. */
+interface Reaching extends KubernetesObject {
+  readonly spec?: {
+    readonly namespaceSelector?: { readonly any?: unknown; readonly matchNames?: unknown };
+  };
+}
+
+/** A monitor that names no namespace means its own. */
+export function reachOf(monitor: KubernetesObject): 'all' | readonly unknown[] {
+  const { any, matchNames } = (monitor as Reaching).spec?.namespaceSelector ?? {};
+  if (any === true) return 'all';
+  const isNaming = Array.isArray(matchNames) && matchNames.length > 0;
+  return isNaming ? matchNames : [monitor.metadata?.namespace ?? ''];
+}

@@ -1,0 +1,65 @@
+// What a disruption budget says when one of its pods shall be evicted. Whoever evicts counts it down in the same write.
+
+import type { Pod } from 'kubernetes-types/core/v1.d.ts';
+import type { PodDisruptionBudget } from 'kubernetes-types/policy/v1.d.ts';
+import { findCondition } from '../../kinds/meta/conditions.ts';
+import type { Stored } from '../../kinds/kinds.ts';
+import { isPodReady, isPodTerminal, isPodTerminating } from '../../kinds/pod/pod-status.ts';
+import type { ObjectView, ObjectWrite } from '../objects.ts';
+
+export type BudgetVerdict =
+  /** The writes are empty when no budget is concerned. */
+  | { readonly type: 'allowed'; readonly writes: readonly ObjectWrite[] }
+  /** `isCounted` is false while the budget was not looked at since its last change. */
+  | { readonly type: 'refused'; readonly why: string; readonly isCounted: boolean }
+  /** More than one budget selects the pod. */
+  | { readonly type: 'ambiguous' };
+
+/** A pod that is not ready may be evicted without the budget, unless other pods are missing as well. */
+function mayGoUnasked(pod: Pod, { spec, status }: PodDisruptionBudget): boolean {
+  if (isPodReady(pod)) return false;
+  if (spec?.unhealthyPodEvictionPolicy === 'AlwaysAllow') return true;
+  const { currentHealthy = 0, desiredHealthy = 0 } = status ?? {};
+  return desiredHealthy > 0 && currentHealthy >= desiredHealthy;
+}
+
+/** Whether the pod may be evicted now, and the change to its budget if it is. */
+export function askBudget(view: ObjectView, pod: Pod): BudgetVerdict {
+  const { namespace = '', labels } = pod.metadata ?? {};
+  const isRunning =
+    !isPodTerminal(pod) && !isPodTerminating(pod) && pod.status?.phase !== 'Pending';
+  const budgets = isRunning ? view.listSelecting('PodDisruptionBudget', namespace, labels) : [];
+  const [budget] = budgets;
+  if (budgets.length > 1) return { type: 'ambiguous' };
+  if (budget === undefined || mayGoUnasked(pod, budget)) return { type: 'allowed', writes: [] };
+  return askOne(budget);
+}
+
+function askOne(budget: Stored<'PodDisruptionBudget'>): BudgetVerdict {
+  const { metadata, status } = budget;
+  const name = metadata?.name ?? '';
+  if ((status?.observedGeneration ?? 0) < (metadata?.generation ?? 0)) {
+    const why = `The disruption budget ${name} is still being processed by the server.`;
+    return { type: 'refused', why, isCounted: false };
+  }
+  const { disruptionsAllowed = 0, currentHealthy = 0, desiredHealthy = 0 } = status ?? {};
+  if (disruptionsAllowed <= 0) {
+    const known = findCondition(
+      status?.conditions?.map((one) => ({ ...one })),
+      'DisruptionAllowed',
+    );
+    const why =
+      known?.reason === 'SyncFailed'
+        ? `The disruption budget ${name} does not allow evicting pods currently because it failed sync: ${known.message}`
+        : `The disruption budget ${name} needs ${desiredHealthy} healthy pods and has ${currentHealthy} currently`;
+    return { type: 'refused', why, isCounted: true };
+  }
+  const object = {
+    ...budget,
+    status: { ...status!, disruptionsAllowed: disruptionsAllowed - 1 },
+  };
+  return {
+    type: 'allowed',
+    writes: [{ type: 'update', kind: 'PodDisruptionBudget', object }],
+  };
+}

@@ -1,0 +1,53 @@
+// Ranges of cluster addresses that users add to those of the zone, as ServiceCIDRs. Pure.
+
+import type { StoreView } from '../../../consensus/index.ts';
+import { cidrContains, parseAddress, parseCidr } from '../../values/cidr.ts';
+import type { Cidr } from '../../values/cidr.ts';
+import type { RecordRule } from '../store/proposed-writes.ts';
+import { networkOf } from './zone-network.ts';
+
+export const SERVICE_RANGE_DUTY = 'service-range';
+
+/** The record of added ranges. Older peers do not know it, and lead nobody there. */
+export const addedRangesKey = '/skein/added-service-ranges';
+
+/** Each range, and whether Services may still get addresses in it. */
+export type AddedRanges = Readonly<Record<string, 'open' | 'closed'>>;
+
+export const addedRangesRule: RecordRule = {
+  prefix: addedRangesKey,
+  refuse: (_record, { behalf }) =>
+    behalf?.type === 'duty' && behalf.duty === SERVICE_RANGE_DUTY
+      ? undefined
+      : `the duty ${SERVICE_RANGE_DUTY} alone adds ranges for Services`,
+};
+
+export const addedRanges = (records: Pick<StoreView, 'get'>): AddedRanges =>
+  JSON.parse(records.get(addedRangesKey)?.value ?? '{}') as AddedRanges;
+
+/** Those of the zone first. One may be a part of another. */
+export const allServiceRanges = (records: Pick<StoreView, 'get'>): readonly string[] => [
+  ...networkOf(records).services,
+  ...Object.keys(addedRanges(records)),
+];
+
+/** Tells cluster addresses at each moment. The ranges are read anew only after a change. */
+export function createServiceRanges(records: Pick<StoreView, 'get'>): {
+  readonly has: (address: string) => boolean;
+} {
+  let revision: number | undefined;
+  let blocks: readonly Cidr[] = [];
+  return {
+    has: (text) => {
+      const next = records.get(addedRangesKey)?.modRevision ?? 0;
+      if (revision !== next) {
+        revision = next;
+        blocks = allServiceRanges(records).flatMap((range) => parseCidr(range) ?? []);
+      }
+      const address = parseAddress(text);
+      if (address === undefined) return false;
+      const alone = { address, bits: address.toByteArray().length * 8 };
+      return blocks.some((block) => cidrContains(block, alone));
+    },
+  };
+}

@@ -1,0 +1,119 @@
+// The pool of addresses for Services of type LoadBalancer: what it may hold, and what is free. Pure.
+//
+//   192.0.2.50    192.0.2.64/28    192.0.2.50-192.0.2.60    and the same of IPv6
+
+import { prefixEnd } from '../../../consensus/index.ts';
+import type { StoreView } from '../../../consensus/index.ts';
+import {
+  addressAt,
+  firstAddress,
+  formatAddress,
+  parseAddress,
+  parseCidr,
+} from '../../values/cidr.ts';
+import type { Address } from '../../values/cidr.ts';
+import type { RecordRule } from '../store/proposed-writes.ts';
+import { contains, familyOf } from './range-rules.ts';
+import type { IpFamily } from './range-rules.ts';
+import type { ZoneNetwork } from './zone-network.ts';
+
+/** The most addresses of one entry. */
+const BLOCK_LIMIT = 65_536;
+
+export const LOAD_BALANCER_DUTY = 'load-balancer';
+/** The prefix of the keys. Each has the Service that holds the address, as NAMESPACE/NAME. */
+export const poolPrefix = '/skein/pool-addresses/';
+
+export const poolKey = (address: string): string => `${poolPrefix}${address}`;
+
+export const poolRule: RecordRule = {
+  prefix: poolPrefix,
+  refuse: (_record, { behalf }) =>
+    behalf?.type === 'duty' && behalf.duty === LOAD_BALANCER_DUTY
+      ? undefined
+      : `the duty ${LOAD_BALANCER_DUTY} alone gives addresses of the pool to Services`,
+};
+
+/** Services by their addresses. */
+export const heldOfPool = (view: Pick<StoreView, 'range'>): ReadonlyMap<string, string> =>
+  new Map(
+    view
+      .range(poolPrefix, prefixEnd(poolPrefix))
+      .kvs.map(({ key, value }) => [key.slice(poolPrefix.length), value]),
+  );
+
+/** Neighbouring addresses. */
+interface Block {
+  readonly first: Address;
+  readonly count: number;
+}
+
+const numberOf = (address: Address): bigint =>
+  BigInt(`0x${Buffer.from(address.toByteArray()).toString('hex')}`);
+
+/** Undefined when the text is none of the three kinds. */
+function blockOf(text: string): Block | undefined {
+  const range = parseCidr(text);
+  if (range !== undefined) {
+    const bits = range.address.toByteArray().length * 8;
+    return { first: firstAddress(range), count: 2 ** (bits - range.bits) };
+  }
+  const [first, last, ...more] = text.split('-').map((word) => parseAddress(word.trim()));
+  if (first === undefined || more.length > 0) return undefined;
+  if (!text.includes('-')) return { first, count: 1 };
+  if (last?.kind() !== first.kind()) return undefined;
+  const count = Number(numberOf(last) - numberOf(first)) + 1;
+  return count < 1 ? undefined : { first, count };
+}
+
+const addressIn = ({ first }: Block, place: number): string =>
+  formatAddress(addressAt({ address: first, bits: first.toByteArray().length * 8 }, place));
+
+/** Returns what is wrong with the pool, as a sentence that says what to do. */
+export function poolProblem({ pool, services, pods }: ZoneNetwork): string | undefined {
+  for (const text of pool) {
+    const block = blockOf(text);
+    if (block === undefined) {
+      return `${text} is no address, range or FIRST-LAST, such as 192.0.2.50-192.0.2.60`;
+    }
+    if (block.count > BLOCK_LIMIT) {
+      return `${text} has more than ${BLOCK_LIMIT} addresses: name a smaller part of your network`;
+    }
+    const ends = [addressIn(block, 0), addressIn(block, block.count - 1)];
+    const met = [...services, ...pods].find((range) => ends.some((end) => isInside(range, end)));
+    if (met !== undefined) {
+      return `${text} is in ${met}, a range inside the cluster: name addresses of your own network that nobody uses`;
+    }
+  }
+  return undefined;
+}
+
+const isInside = (range: string, address: string): boolean =>
+  contains(range, `${address}/${familyOf(address) === 'IPv4' ? 32 : 128}`);
+
+export function isInPool(pool: readonly string[], address: string): boolean {
+  const asked = parseAddress(address);
+  return pool.some((text) => {
+    const block = blockOf(text);
+    if (block === undefined || asked?.kind() !== block.first.kind()) return false;
+    const place = numberOf(asked) - numberOf(block.first);
+    return place >= 0n && place < BigInt(block.count);
+  });
+}
+
+/** The first address of this family that nobody has. */
+export function freeOfPool(
+  pool: readonly string[],
+  family: IpFamily,
+  isTaken: (address: string) => boolean,
+): string | undefined {
+  for (const text of pool) {
+    const block = blockOf(text);
+    if (block === undefined || familyOf(formatAddress(block.first)) !== family) continue;
+    for (let place = 0; place < block.count; place++) {
+      const address = addressIn(block, place);
+      if (!isTaken(address)) return address;
+    }
+  }
+  return undefined;
+}

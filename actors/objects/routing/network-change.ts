@@ -1,0 +1,93 @@
+// Which settings of the zone's networks may change, and into what. Pure.
+
+import { z } from 'zod';
+import type { RecordRule } from '../store/proposed-writes.ts';
+import { isInPool, poolProblem } from './address-pool.ts';
+import { contains, doMeet, rangeProblem } from './range-rules.ts';
+import { networkKey } from './zone-network.ts';
+import type { ZoneNetwork } from './zone-network.ts';
+
+/** The resource of the API through which users change them. */
+export const NETWORKS = 'networks';
+
+/** Lower ports belong to others, and the two after it are used, too. */
+const PORTS = { least: 1_024, most: 65_533 };
+/** UDP ports that peers use otherwise: to hear each other, and to agree whose rules the kernel of a machine has. */
+const TAKEN_PORTS = [7_460, 7_479];
+const RANGES_LIMIT = 64;
+
+const ranges = z.array(z.string().max(64)).max(RANGES_LIMIT);
+
+/** What users send: only what they want to change. */
+export const networkChange = z.strictObject({
+  services: ranges.optional(),
+  pods: ranges.optional(),
+  trustsLan: z.boolean().optional(),
+  podPort: z.number().int().min(PORTS.least).max(PORTS.most).optional(),
+  pool: ranges.optional(),
+  loadBalancers: z.enum(['skein', 'others']).optional(),
+});
+
+/** What belongs to somebody already. */
+export interface HeldAddresses {
+  /** The names of nodes by their ranges. */
+  readonly nodes: ReadonlyMap<string, string>;
+  /** The names of nodes by the addresses of their machines. */
+  readonly machines: ReadonlyMap<string, string>;
+  /** Services, as NAMESPACE/NAME, by their addresses of the pool. */
+  readonly pool: ReadonlyMap<string, string>;
+  /** Ranges that were added for Services, as ServiceCIDRs. */
+  readonly services: readonly string[];
+}
+
+/** Returns the reason for a refusal, a sentence that says what to do; undefined when the change is fine. */
+export function refuseChange(
+  old: ZoneNetwork,
+  next: ZoneNetwork,
+  held: HeldAddresses,
+): string | undefined {
+  if (old.services.join() !== next.services.join()) {
+    return `the range of Services is ${old.services.join(', ')} for good, because Services have addresses in it and certificates name the API's: found a new cluster for another, skein up --service-range RANGE`;
+  }
+  const problem = rangeProblem(next) ?? poolProblem(next);
+  if (problem !== undefined) return problem;
+  const taken = TAKEN_PORTS.find((port) => next.podPort <= port && port <= next.podPort + 2);
+  if (taken !== undefined && next.podPort !== old.podPort) {
+    return `pods need the UDP ports ${next.podPort} to ${next.podPort + 2}, and peers use ${taken} otherwise: choose another, such as 8472`;
+  }
+  const more = next.pods.filter((range) => !old.pods.includes(range));
+  const added = held.services.find((range) => more.some((one) => doMeet(range, one)));
+  if (added !== undefined) {
+    return `Services have their addresses in ${added}, by a ServiceCIDR: name a range for pods that does not meet it`;
+  }
+  for (const [address, node] of held.machines) {
+    const own = `${address}/${address.includes(':') ? 128 : 32}`;
+    const met = next.pods.find((range) => !old.pods.includes(range) && contains(range, own));
+    if (met !== undefined) {
+      return `${met} has ${address} in it, the address of ${node}, which nobody would reach any more: name a range that no machine is in`;
+    }
+    if (isInPool(next.pool, address) && !isInPool(old.pool, address)) {
+      return `the pool has ${address} in it, the address of ${node}: name only addresses that nobody uses`;
+    }
+  }
+  for (const [range, node] of held.nodes) {
+    if (!next.pods.some((whole) => contains(whole, range))) {
+      return `${range} belongs to ${node}, whose pods have addresses in it: keep its range and name the new one after it`;
+    }
+  }
+  for (const [address, service] of held.pool) {
+    if (!isInPool(next.pool, address)) {
+      return `${address} belongs to the Service ${service}: delete that first, or leave the address in the pool`;
+    }
+  }
+  return undefined;
+}
+
+/** Only users who may change networks do, and founders. */
+export const networkRule: RecordRule = {
+  prefix: networkKey,
+  refuse: (_record, { behalf }) =>
+    behalf?.type === 'user' && behalf.deed.resource === NETWORKS && behalf.deed.verb === 'create'
+      ? undefined
+      : 'networks are changed through their resource',
+};

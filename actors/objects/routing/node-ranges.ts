@@ -1,0 +1,67 @@
+// Which range of pod addresses belongs to which node: a record for each range, so that no two nodes have the same.
+
+import { prefixEnd } from '../../../consensus/index.ts';
+import type { StoreView } from '../../../consensus/index.ts';
+import { addressAt, formatAddress, parseCidr } from '../../values/cidr.ts';
+import type { RecordRule } from '../store/proposed-writes.ts';
+import { familyOf, NODE_BITS } from './range-rules.ts';
+import type { IpFamily } from './range-rules.ts';
+
+export const POD_RANGES_DUTY = 'pod-ranges';
+/** The prefix of the keys. Each has the name of the node that holds the range. */
+const PREFIX = '/skein/node-ranges/';
+export const nodeRangeKey = (range: string): string => `${PREFIX}${range}`;
+
+export const nodeRangeRule: RecordRule = {
+  prefix: PREFIX,
+  refuse: (_record, { behalf }) =>
+    behalf?.type === 'duty' && behalf.duty === POD_RANGES_DUTY
+      ? undefined
+      : `the duty ${POD_RANGES_DUTY} alone gives nodes their ranges`,
+};
+
+/** The names of nodes by their ranges. */
+export const heldRanges = (view: Pick<StoreView, 'range'>): ReadonlyMap<string, string> =>
+  new Map(
+    view
+      .range(PREFIX, prefixEnd(PREFIX))
+      .kvs.map(({ key, value }) => [key.slice(PREFIX.length), value]),
+  );
+
+/** How many nodes a range has room for. */
+const roomIn = (range: string): number =>
+  2 ** (NODE_BITS[familyOf(range)] - parseCidr(range)!.bits);
+
+function partOf(range: string, index: number): string {
+  const family = familyOf(range);
+  const whole = parseCidr(range)!;
+  const hostBits = whole.address.toByteArray().length * 8 - NODE_BITS[family];
+  return `${formatAddress(addressAt(whole, index * 2 ** hostBits))}/${NODE_BITS[family]}`;
+}
+
+/** The first part of these ranges that nobody has. */
+export function freeNodeRange(
+  pods: readonly string[],
+  family: IpFamily,
+  isTaken: (range: string) => boolean,
+): string | undefined {
+  for (const range of pods.filter((one) => familyOf(one) === family)) {
+    const room = roomIn(range);
+    for (let index = 0; index < room; index++) {
+      const part = partOf(range, index);
+      if (!isTaken(part)) return part;
+    }
+  }
+  return undefined;
+}
+
+/** How many more nodes can come. */
+export function freeNodeRanges(pods: readonly string[], held: ReadonlyMap<string, string>): number {
+  const free = (family: IpFamily): number => {
+    const room = pods
+      .filter((range) => familyOf(range) === family)
+      .reduce((sum, range) => sum + roomIn(range), 0);
+    return room - [...held.keys()].filter((range) => familyOf(range) === family).length;
+  };
+  return Math.min(...[...new Set(pods.map(familyOf))].map(free));
+}

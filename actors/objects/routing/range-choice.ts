@@ -1,0 +1,135 @@
+// Chooses the ranges of a new zone, so that they meet no network that its first machine has or talks to. Pure.
+
+import { randomHex, SkeinError } from '../../../runtime/index.ts';
+import type { Random } from '../../../runtime/index.ts';
+import { formatCidr, parseCidr } from '../../values/cidr.ts';
+import { contains, doMeet, familyOf, rangeProblem } from './range-rules.ts';
+import type { IpFamily, Ranges } from './range-rules.ts';
+
+/** A network that a machine has or talks to. */
+export interface UsedNetwork {
+  /** Such as `10.97.0.0/16`. */
+  readonly network: string;
+  /** Where it was seen, such as `eth0`. */
+  readonly at: string;
+  /** It is the address of a router that leads to others. */
+  readonly isRouter?: true;
+}
+
+/** What the founder of a zone asks for. What is left out is chosen. */
+export interface RangeWish {
+  readonly services?: readonly string[] | undefined;
+  readonly pods?: readonly string[] | undefined;
+  /** The main one first. Default: those of the named ranges, or IPv4. */
+  readonly families?: readonly IpFamily[] | undefined;
+}
+
+/** Kubernetes' usual ranges first. The last ones are for machines that lead all private networks elsewhere. */
+const SERVICE_RANGES = [
+  ...[96, 112, 80, 64, 48].map((second) => `10.${second}.0.0/12`),
+  ...[20, 24, 28].map((second) => `172.${second}.0.0/16`),
+  '100.96.0.0/16',
+  '198.18.0.0/16',
+];
+const POD_RANGES = [
+  ...Array.from({ length: 12 }, (_, index) => `10.${244 + index}.0.0/16`),
+  ...Array.from({ length: 16 }, (_, index) => `10.${243 - index}.0.0/16`),
+  ...[21, 25, 29].map((second) => `172.${second}.0.0/16`),
+  '100.97.0.0/16',
+  '198.19.0.0/16',
+];
+
+/** The first of these networks that would become unreachable, because it is inside the range. */
+export const networkInRange = (
+  range: string,
+  used: readonly UsedNetwork[],
+): UsedNetwork | undefined => used.find(({ network }) => contains(range, network));
+
+/** `10.97.0.0/16 (eth0)` */
+export const usedText = ({ network, at }: UsedNetwork): string => `${network} (${at})`;
+
+/** Links of pods, whose addresses are in their range as they should be. */
+export const isPodLink = (link: string): boolean => /^(skein|veth|cni)/.test(link);
+
+/** What is in the way of pods elsewhere; undefined if nothing is. */
+export function troubleWithPods(
+  ranges: readonly string[],
+  used: readonly UsedNetwork[],
+): string | undefined {
+  const others = used.filter(({ at }) => !isPodLink(at));
+  for (const range of ranges) {
+    const met = networkInRange(range, others);
+    if (met !== undefined) return `${usedText(met)} is a part of ${range}, the range of pods`;
+  }
+  return undefined;
+}
+
+const isFree = (range: string, used: readonly UsedNetwork[]): boolean =>
+  !used.some(({ network }) => doMeet(range, network));
+
+/** The first usual range that meets none of these networks. */
+const freeRange = (of: keyof Ranges, used: readonly UsedNetwork[]): string | undefined =>
+  (of === 'services' ? SERVICE_RANGES : POD_RANGES).find((range) => isFree(range, used));
+
+/** Two neighbours in a /47 that nobody else has, by chance (RFC 4193). */
+function uniqueRanges(random: Random): Record<keyof Ranges, string> {
+  const digits = randomHex(random, 5);
+  const last = Number.parseInt(digits.slice(6), 16) & 0xfffe;
+  const start = `fd${digits.slice(0, 2)}:${digits.slice(2, 6)}`;
+  const block = (number: number): string => `${start}:${number.toString(16)}::`;
+  // Chance gives leading zeros, too, which a range is not written with.
+  const plain = (range: string): string => formatCidr(parseCidr(range)!);
+  return { services: plain(`${block(last + 1)}/108`), pods: plain(`${block(last)}/48`) };
+}
+
+/** How a flag is called. */
+const FLAGS = { services: '--service-range', pods: '--pod-range' } as const;
+
+/**
+ * Throws `invalid` for ranges that cannot be, and `conflict` for a named one that this machine uses otherwise: its
+ * network would become unreachable.
+ */
+export function chooseRanges(
+  wish: RangeWish,
+  used: readonly UsedNetwork[],
+  random: Random,
+): Ranges {
+  const named = wish.services ?? wish.pods;
+  const families = wish.families ?? named?.map(familyOf) ?? ['IPv4'];
+  const unique = uniqueRanges(random);
+  const all = [...used];
+  const chosen = (of: keyof Ranges): readonly string[] =>
+    wish[of] ??
+    families.map((family) => {
+      if (family === 'IPv6') return unique[of];
+      const range = freeRange(of, all);
+      if (range !== undefined) return range;
+      throw new SkeinError(
+        'conflict',
+        `this machine uses every usual range for ${of}: name one that it can spare with ${FLAGS[of]} RANGE`,
+      );
+    });
+  const taken = (of: keyof Ranges): void =>
+    (wish[of] ?? []).forEach((network) => all.push({ network, at: FLAGS[of] }));
+  taken('services');
+  taken('pods');
+  const services = chosen('services');
+  const ranges = { services, pods: chosen('pods') };
+  const problem = rangeProblem(ranges, wish.families);
+  if (problem !== undefined) throw new SkeinError('invalid', problem);
+  for (const of of ['services', 'pods'] as const) {
+    for (const range of wish[of] ?? []) refuseUsed(of, range, used);
+  }
+  return ranges;
+}
+
+function refuseUsed(of: keyof Ranges, range: string, used: readonly UsedNetwork[]): void {
+  const met = networkInRange(range, used);
+  if (met === undefined) return;
+  const free = freeRange(of, used);
+  const remedy = free === undefined ? 'choose another' : `choose another, such as ${free}`;
+  throw new SkeinError(
+    'conflict',
+    `${FLAGS[of]} ${range} would cut this machine off from ${usedText(met)}: ${remedy}`,
+  );
+}

@@ -1,0 +1,63 @@
+// Which addresses of its networks a machine knows to be taken: routers, and the first and last of each. Pure.
+
+import type { Node } from 'kubernetes-types/core/v1.d.ts';
+import {
+  addressAt,
+  firstAddress,
+  formatAddress,
+  parseAddress,
+  parseCidr,
+} from '../../values/cidr.ts';
+import type { ObjectView } from '../objects.ts';
+import { isPodLink } from './range-choice.ts';
+import type { UsedNetwork } from './range-choice.ts';
+
+/** The annotation of a Node with those that its peer saw when it started, separated by commas. */
+export const RESERVED_KEY = 'skein.dev/reserved-addresses';
+/** A machine has a handful. */
+const RESERVED_LIMIT = 256;
+
+/** Of IPv4, the last one means all machines of the network. Smaller networks have no such addresses. */
+function endsOf(network: string): readonly string[] {
+  const range = parseCidr(network)!;
+  const hostBits = range.address.toByteArray().length * 8 - range.bits;
+  if (hostBits < 2 || range.bits === 0) return [];
+  const first = formatAddress(firstAddress(range));
+  return first.includes(':')
+    ? [first]
+    : [first, formatAddress(addressAt(range, 2 ** hostBits - 1))];
+}
+
+export function reservedIn(used: readonly UsedNetwork[]): readonly string[] {
+  const found = used
+    .filter(({ at }) => !isPodLink(at) && at !== 'lo')
+    .flatMap(({ network, isRouter }) =>
+      isRouter === true ? [network.split('/')[0]!] : endsOf(network),
+    );
+  return [...new Set(found)].slice(0, RESERVED_LIMIT);
+}
+
+const reservedBy = ({ metadata }: Readonly<Node>): readonly string[] =>
+  (metadata?.annotations?.[RESERVED_KEY] ?? '')
+    .split(',')
+    .flatMap((text) => parseAddress(text) ?? [])
+    .map(formatAddress);
+
+/** Of all machines. No Service can have one of them as an external IP. */
+export const reservedAddresses = (view: Pick<ObjectView, 'list'>): ReadonlySet<string> =>
+  new Set(view.list('Node').flatMap(reservedBy));
+
+/** By address, why no Service can have it: `is the address of peer-1`. */
+export const takenByMachines = (view: Pick<ObjectView, 'list'>): ReadonlyMap<string, string> =>
+  new Map(
+    view.list('Node').flatMap((node) => {
+      const name = node.metadata?.name ?? '';
+      const why = `is a router of ${name}, or the first or last address of its network`;
+      return [
+        ...reservedBy(node).map((address) => [address, why] as const),
+        ...(node.status?.addresses ?? []).map(
+          ({ address }) => [address, `is the address of ${name}`] as const,
+        ),
+      ];
+    }),
+  );

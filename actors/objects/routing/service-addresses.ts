@@ -1,0 +1,321 @@
+// Allocates cluster IPs and node ports of Services: each is a key, written in the Service's transaction.
+
+import type { ServiceSpec } from 'kubernetes-types/core/v1.d.ts';
+import type { Compare, Operation, StoreView } from '../../../consensus/index.ts';
+import {
+  addressAt,
+  canonicalAddress,
+  cidrContains,
+  firstAddress,
+  formatAddress,
+  parseAddress,
+  parseCidr,
+} from '../../values/cidr.ts';
+import type { Address, Cidr } from '../../values/cidr.ts';
+import { isHealthChecked } from '../../kinds/core/service-validation.ts';
+import { API_SERVICE } from './cluster-addresses.ts';
+import { addedRanges, addedRangesKey } from './added-ranges.ts';
+import { familyOf } from './range-rules.ts';
+import { apiAddressOf, dnsAddressOf, networkOf } from './zone-network.ts';
+import type { ZoneNetwork } from './zone-network.ts';
+import type { RecordRule } from '../store/proposed-writes.ts';
+import { writesUid } from '../store/proposed-writes.ts';
+import { askedAddresses, familiesOf, refuse } from './service-families.ts';
+
+/** The place in a range of the first address for Services: the API has the one before it. */
+const FIRST_PLACE = 2;
+
+const FIRST_NODE_PORT = 30_000;
+const NODE_PORT_COUNT = 2_768;
+
+/** How many addresses are tried before the range counts as full. */
+const ADDRESS_PROBES_LIMIT = 4_096;
+
+/** The key with the uid of the Service that has this address. It exists as long as the Service. */
+export const addressKey = (address: string): string => `/skein/service-addresses/${address}`;
+/** The same for an address as people write it, which may be one of several ways. */
+const keyAsked = (text: string): string => addressKey(canonicalAddress(text) ?? text);
+export const nodePortKey = (port: number): string => `/skein/service-node-ports/${port}`;
+
+/** Addresses and ports are allocated and released only together with a write of their Service. */
+export const addressRules: readonly RecordRule[] = [
+  addressKey(''),
+  '/skein/service-node-ports/',
+].map((prefix) => ({
+  prefix,
+  refuse: ({ before, value, isPinned }, among) => {
+    if (!isPinned) return 'it would be written whatever it is by then';
+    const holder = before?.value;
+    const isTakenOver = value !== undefined && holder !== undefined && holder !== value;
+    if (isTakenOver && among.view.getByUid('Service', holder) !== undefined) {
+      return 'another Service has it';
+    }
+    return writesUid(among, 'Service', value ?? holder ?? '')
+      ? undefined
+      : 'its Service is not written with it';
+  },
+}));
+
+/** The comparisons and writes that allocate or release something. */
+export interface Allocation {
+  readonly compare: readonly Compare[];
+  readonly success: readonly Operation[];
+}
+
+/** What the allocator needs to know. */
+export interface AllocationContext {
+  readonly view: StoreView;
+  /** Whether a Service with this uid exists. */
+  readonly isAlive: (uid: string) => boolean;
+  /** The uid of the written Service. */
+  readonly uid: string;
+  /**
+   * The Service as `NAMESPACE/NAME`. It determines where the search starts, so that concurrent writers rarely choose
+   * the same address.
+   */
+  readonly seed: string;
+}
+
+/** The 32-bit FNV-1a hash, so that a name gets the same address on every peer. */
+function hash(words: string): number {
+  let value = 0x811c9dc5;
+  for (let index = 0; index < words.length; index++) {
+    value = Math.imul(value ^ words.charCodeAt(index), 0x01000193) >>> 0;
+  }
+  return value;
+}
+
+const bitsOf = (address: Address): number => address.toByteArray().length * 8;
+
+/** How many addresses a range has for Services: all but its first two, and its last. */
+const countIn = ({ address, bits }: Cidr): number =>
+  2 ** (bitsOf(address) - bits) - FIRST_PLACE - 1;
+
+/** Whether a Service may have this address: neither the first nor the last of a range. */
+function isInside(range: Cidr, address: Address): boolean {
+  const bits = bitsOf(address);
+  const edges = [firstAddress(range), addressAt(range, FIRST_PLACE + countIn(range))];
+  return (
+    cidrContains(range, { address, bits }) &&
+    edges.every((edge) => formatAddress(edge) !== formatAddress(address))
+  );
+}
+
+/** Whether an address is reserved; the API's address is only for its own Service. */
+const isReserved = (address: string, network: ZoneNetwork, seed: string): boolean =>
+  address === dnsAddressOf(network) ||
+  (address === apiAddressOf(network) && seed !== `${API_SERVICE.namespace}/${API_SERVICE.name}`);
+
+/** Allocates `key`; undefined when another Service has it. */
+function take(context: AllocationContext, key: string): Allocation | undefined {
+  const held = context.view.get(key);
+  const put: Operation = { type: 'put', key, value: context.uid };
+  if (held === undefined) {
+    return { compare: [{ target: 'mod', key, is: '=', to: 0 }], success: [put] };
+  }
+  if (held.value === context.uid) return { compare: [], success: [] };
+  if (context.isAlive(held.value)) return undefined;
+  // It was left behind by a Service that was not deleted through the API.
+  return { compare: [{ target: 'mod', key, is: '=', to: held.modRevision }], success: [put] };
+}
+
+/** The first free of `count` candidates, starting at a position that the seed determines. */
+function search(
+  context: AllocationContext,
+  count: number,
+  probes: number,
+  keyOf: (index: number) => string,
+  taken: ReadonlySet<string>,
+): { readonly index: number; readonly allocation: Allocation } | undefined {
+  const start = hash(context.seed) % count;
+  for (let probe = 0; probe < Math.min(count, probes); probe++) {
+    const index = (start + probe) % count;
+    const key = keyOf(index);
+    if (taken.has(key)) continue;
+    const allocation = take(context, key);
+    if (allocation !== undefined) return { index, allocation };
+  }
+  return undefined;
+}
+
+/** Allocates the address that is asked for, or else a free one of the first range that has any. */
+function allocateAddress(
+  ranges: readonly string[],
+  asked: string | undefined,
+  network: ZoneNetwork,
+  context: AllocationContext,
+): readonly [string, Allocation] {
+  const names = ranges.join(', ');
+  if (asked !== undefined) {
+    const address = parseAddress(asked);
+    if (address === undefined || !ranges.some((range) => isInside(parseCidr(range)!, address))) {
+      throw refuse(
+        'spec.clusterIPs',
+        `Invalid value: ["${asked}"]: failed to allocate IP ${asked}: ` +
+          `the provided IP is not in the valid range; the range of valid IPs is ${names}`,
+      );
+    }
+    const allocation = isReserved(formatAddress(address), network, context.seed)
+      ? undefined
+      : take(context, keyAsked(asked));
+    if (allocation === undefined) {
+      throw refuse(
+        'spec.clusterIPs',
+        `Invalid value: ["${asked}"]: failed to allocate IP ${asked}: provided IP is already allocated`,
+      );
+    }
+    return [asked, allocation];
+  }
+  const reserved = new Set([dnsAddressOf(network), apiAddressOf(network)].map(addressKey));
+  for (const range of ranges.map((name) => parseCidr(name)!)) {
+    const addressOf = (index: number): string =>
+      formatAddress(addressAt(range, FIRST_PLACE + index));
+    const keyOf = (index: number): string => addressKey(addressOf(index));
+    const found = search(context, countIn(range), ADDRESS_PROBES_LIMIT, keyOf, reserved);
+    if (found !== undefined) return [addressOf(found.index), found.allocation];
+  }
+  throw refuse('spec.clusterIP', `no address of ${names} is free: add a range, as a ServiceCIDR`);
+}
+
+/** A Service that gives up its second family need not clear what belonged to that. */
+function narrowed(spec: ServiceSpec, { view, uid }: AllocationContext): ServiceSpec {
+  const [first = '', second] = askedAddresses(spec);
+  const isOwn = second !== undefined && view.get(keyAsked(second))?.value === uid;
+  if (spec.ipFamilyPolicy !== 'SingleStack' || !isOwn) return spec;
+  return { ...spec, clusterIPs: [first], ipFamilies: [familyOf(first)] };
+}
+
+function allocateClusterAddresses(
+  given: ServiceSpec,
+  context: AllocationContext,
+): readonly [Partial<ServiceSpec>, readonly Allocation[]] {
+  if (given.type === 'ExternalName') return [{}, []];
+  const spec = narrowed(given, context);
+  const network = networkOf(context.view);
+  const families = familiesOf(spec, network.services.map(familyOf));
+  if (spec.clusterIP === 'None') return [{ ...families, clusterIPs: ['None'] }, []];
+  const asked = askedAddresses(spec);
+  const added = addedRanges(context.view);
+  const open = Object.keys(added).filter((range) => added[range] === 'open');
+  const found = families.ipFamilies.map((family, index) => {
+    const ranges = [...network.services, ...open].filter((one) => familyOf(one) === family);
+    return allocateAddress(ranges, asked[index], network, context);
+  });
+  // A range may close meanwhile.
+  const to = context.view.get(addedRangesKey)?.modRevision ?? 0;
+  const still = { target: 'mod', key: addedRangesKey, is: '=', to } as const;
+  const clusterIPs = found.map(([address]) => address);
+  return [
+    { ...families, clusterIP: clusterIPs[0]!, clusterIPs },
+    [
+      ...found.map(([, allocation]) => allocation),
+      ...(open.length > 0 ? [{ compare: [still], success: [] }] : []),
+    ],
+  ];
+}
+
+/** Allocates the node port that is asked for, or else a free one that is not among `taken`. */
+function allocatePort(
+  field: string,
+  asked: number | undefined,
+  context: AllocationContext,
+  taken: ReadonlySet<string>,
+): { readonly port: number; readonly key: string; readonly allocation: Allocation } {
+  if ((asked ?? 0) === 0) {
+    const keyOf = (place: number): string => nodePortKey(FIRST_NODE_PORT + place);
+    const found = search(context, NODE_PORT_COUNT, NODE_PORT_COUNT, keyOf, taken);
+    if (found === undefined) throw refuse(field, 'no node port is free');
+    const { index, allocation } = found;
+    return { port: FIRST_NODE_PORT + index, key: keyOf(index), allocation };
+  }
+  const port = asked!;
+  if (port < FIRST_NODE_PORT || port >= FIRST_NODE_PORT + NODE_PORT_COUNT) {
+    throw refuse(
+      field,
+      `Invalid value: ${port}: provided port is not in the valid range. The range of valid ports is 30000-32767`,
+    );
+  }
+  const key = nodePortKey(port);
+  const allocation = take(context, key);
+  if (allocation !== undefined) return { port, key, allocation };
+  throw refuse(field, `Invalid value: ${port}: provided port is already allocated`);
+}
+
+function allocatePorts(
+  spec: ServiceSpec,
+  context: AllocationContext,
+): readonly [Partial<ServiceSpec>, readonly Allocation[]] {
+  const isOpen = spec.type === 'NodePort' || spec.type === 'LoadBalancer';
+  if (!isOpen || spec.ports === undefined) return [{}, []];
+  const { healthCheckNodePort: health } = spec;
+  const allocations = new Map<string, Allocation>();
+  const askedKeys = [health, ...spec.ports.map(({ nodePort }) => nodePort)].map((port = 0) =>
+    nodePortKey(port),
+  );
+  const give = (field: string, asked: number | undefined, seed: string): number => {
+    const own = { ...context, seed: `${context.seed}/${seed}` };
+    const taken = new Set([...allocations.keys(), ...askedKeys]);
+    const { port, key, allocation } = allocatePort(field, asked, own, taken);
+    allocations.set(key, allocation);
+    return port;
+  };
+  const hasNone = spec.type === 'LoadBalancer' && spec.allocateLoadBalancerNodePorts === false;
+  const ports = spec.ports.map((port, index) => {
+    if (hasNone && (port.nodePort ?? 0) === 0) return port;
+    const seed = `${port.name ?? ''}/${port.port}`;
+    return { ...port, nodePort: give(`spec.ports[${index}].nodePort`, port.nodePort, seed) };
+  });
+  const healthCheckNodePort = isHealthChecked(spec)
+    ? give('spec.healthCheckNodePort', health, 'health')
+    : undefined;
+  return [
+    { ports, ...(healthCheckNodePort === undefined ? {} : { healthCheckNodePort }) },
+    [...allocations.values()],
+  ];
+}
+
+const keysOf = (spec: ServiceSpec | undefined): ReadonlySet<string> => {
+  const addresses = askedAddresses(spec ?? {}).filter((address) => address !== 'None');
+  return new Set([
+    ...addresses.map(keyAsked),
+    ...[spec?.healthCheckNodePort, ...(spec?.ports ?? []).map(({ nodePort }) => nodePort)].flatMap(
+      (port = 0) => (port === 0 ? [] : [nodePortKey(port)]),
+    ),
+  ]);
+};
+
+/** Releases what the old spec has and the new one lacks; `kept` is undefined for a deleted Service. */
+export function releaseAddresses(
+  old: ServiceSpec | undefined,
+  kept: ServiceSpec | undefined,
+  context: Pick<AllocationContext, 'view' | 'uid'>,
+): Allocation {
+  const still = keysOf(kept);
+  const freed = [...keysOf(old)].filter((key) => !still.has(key));
+  const mine = freed.filter((key) => context.view.get(key)?.value === context.uid);
+  return {
+    compare: mine.map((key) => ({ target: 'value', key, is: '=', to: context.uid })),
+    success: mine.map((key) => ({ type: 'delete', key })),
+  };
+}
+
+/** Fills in missing addresses and ports of a Service. Throws `invalid`, with the field, when one is not available. */
+export function allocateAddresses(
+  spec: ServiceSpec,
+  context: AllocationContext,
+): { readonly spec: ServiceSpec; readonly allocation: Allocation } {
+  const [own, addressAllocations] = allocateClusterAddresses(spec, context);
+  const [ports, portAllocations] = allocatePorts(spec, context);
+  const all = [...addressAllocations, ...portAllocations];
+  return {
+    spec: {
+      ...spec,
+      ...own,
+      ...ports,
+    },
+    allocation: {
+      compare: all.flatMap(({ compare }) => compare),
+      success: all.flatMap(({ success }) => success),
+    },
+  };
+}

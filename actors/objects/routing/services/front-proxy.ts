@@ -1,0 +1,35 @@
+// The Secret with the keys that peers show to API servers of users. Like every Secret it is sealed, and each peer that
+// can open Secrets has it.
+
+import type { Secret } from 'kubernetes-types/core/v1.d.ts';
+import type { ObjectView } from '../../objects.ts';
+import { isClosed } from '../../store/sealing/closed-secret.ts';
+
+export const FRONT_PROXY = {
+  namespace: 'kube-system',
+  name: 'front-proxy-client',
+  /** The name in the certificate. */
+  user: 'front-proxy-client',
+} as const;
+
+/** Undefined while it does not exist, or cannot be opened here. */
+export function frontProxySecret(view: Pick<ObjectView, 'get'>): Secret | undefined {
+  const secret = view.get('Secret', FRONT_PROXY.namespace, FRONT_PROXY.name);
+  return secret === undefined || isClosed(secret) ? undefined : secret;
+}
+
+const plain = (text: string | undefined): string | undefined =>
+  text === undefined ? undefined : Buffer.from(text, 'base64').toString();
+
+/** The certificate and its key (PEM). */
+export function frontProxyClient(view: Pick<ObjectView, 'get'>): {
+  readonly cert: string | undefined;
+  readonly key: string | undefined;
+} {
+  const { data } = frontProxySecret(view) ?? {};
+  return { cert: plain(data?.['tls.crt']), key: plain(data?.['tls.key']) };
+}
+
+/** The authority (PEM) that signs such certificates. */
+export const frontProxyAuthority = (view: Pick<ObjectView, 'get'>): string | undefined =>
+  plain(frontProxySecret(view)?.data?.['ca.crt']);

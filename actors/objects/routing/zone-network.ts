@@ -1,0 +1,47 @@
+// The settings of a zone's networks: the ranges of Services and pods, and how packets go from machine to machine. Pure.
+
+import type { StoreView } from '../../../consensus/index.ts';
+import { addressAt, formatAddress, parseCidr } from '../../values/cidr.ts';
+
+/** The key of the settings. Its founder writes it, and later a user who may change networks. */
+export const networkKey = '/skein/network';
+
+export interface ZoneNetwork {
+  /** The ranges of cluster addresses, the main family first. They never change. */
+  readonly services: readonly string[];
+  /** The ranges from which each node gets one for its pods. */
+  readonly pods: readonly string[];
+  /** Whether packets of pods may cross the LAN in the clear. */
+  readonly trustsLan: boolean;
+  /** The UDP port for packets of pods between machines. */
+  readonly podPort: number;
+  /** Addresses and ranges for Services of type LoadBalancer. Without any, they get those of the machines. */
+  readonly pool: readonly string[];
+  /** Who gives addresses to those Services that name no class: this zone, or a program of its users. */
+  readonly loadBalancers: 'skein' | 'others';
+}
+
+/** The settings of zones without a record, as those of the first release. */
+export const FIRST_NETWORK: ZoneNetwork = {
+  services: ['10.96.0.0/12'],
+  pods: ['10.244.0.0/16'],
+  trustsLan: false,
+  podPort: 7480,
+  pool: [],
+  loadBalancers: 'skein',
+};
+
+export function networkOf(records: Pick<StoreView, 'get'>): ZoneNetwork {
+  const kv = records.get(networkKey);
+  if (kv === undefined) return FIRST_NETWORK;
+  return { ...FIRST_NETWORK, ...(JSON.parse(kv.value) as Partial<ZoneNetwork>) };
+}
+
+/** The address of the Service `kubernetes`, by which containers reach the API. */
+export const apiAddressOf = (network: ZoneNetwork): string => serviceAddress(network, 1);
+
+/** The address of the cluster's DNS server. */
+export const dnsAddressOf = (network: ZoneNetwork): string => serviceAddress(network, 10);
+
+const serviceAddress = ({ services }: ZoneNetwork, place: number): string =>
+  formatAddress(addressAt(parseCidr(services[0]!)!, place));

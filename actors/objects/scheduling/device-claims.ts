@@ -1,0 +1,21 @@
+// Claims on devices and the pods that they belong to: small rules that several rooms need. Pure.
+
+import type { Pod } from 'kubernetes-types/core/v1.d.ts';
+import { controllerOf } from '../../kinds/meta/meta.ts';
+import { isPodTerminal } from '../../kinds/pod/pod-status.ts';
+import type { ResourceClaim } from '../../kinds/resource/device-kinds.ts';
+
+/** Keeps a claim while it has devices. */
+export const DEVICE_FINALIZER = 'resource.kubernetes.io/delete-protection';
+/** Names the entry of a pod's spec.resourceClaims that a claim was made for. */
+export const POD_CLAIM_NAME = 'resource.kubernetes.io/pod-claim-name';
+
+/** Whether the claim was made from a template for this very pod. */
+export const isMadeFor = ({ metadata }: Readonly<Pod>, claim: Readonly<ResourceClaim>): boolean =>
+  metadata?.uid !== undefined &&
+  controllerOf({ metadata: claim.metadata ?? {} })?.uid === metadata.uid;
+
+/** Whether no container of the pod runs, nor ever will again. */
+export const isPodDone = (pod: Readonly<Pod>): boolean =>
+  isPodTerminal(pod) ||
+  (pod.metadata?.deletionTimestamp !== undefined && (pod.spec?.nodeName ?? '') === '');

@@ -1,0 +1,163 @@
+// The decisions about copies that a node may propose to the log, and how the leader checks them. Pure.
+//
+//   both current --alone, take--> one current --complete--> both current
+//
+// All that was acknowledged is in every current copy, so any of them may go on without the others: those need the log to
+// write alone, and it refuses them. A copy becomes current again only by the word of the only one that is.
+// Each decision is written, even if nothing seems to change: that makes every older proposal fail.
+
+import type { StoreView } from '../../../consensus/index.ts';
+import { failed, ok, SkeinError } from '../../../runtime/index.ts';
+import type { Result } from '../../../runtime/index.ts';
+import { isNodeReady } from '../../kinds/core/node-status.ts';
+import { leaseKeys } from '../../kinds/pod/single-writer.ts';
+import { OUT_OF_SERVICE } from './volume-holders.ts';
+import type { ObjectView } from '../objects.ts';
+import type { RecordRule } from '../store/proposed-writes.ts';
+import { COPIES_PREFIX, decodeCopies, encodeCopies } from './volume-replicas.ts';
+import type { VolumeCopies } from './volume-replicas.ts';
+
+export type Decision =
+  /** This node writes from now on. It may take over from a machine that is lost. */
+  | 'take'
+  /** It writes no more. */
+  | 'release'
+  /** It goes on without the other copy. */
+  | 'alone'
+  /** The other copy has caught up. */
+  | 'complete'
+  /** Its own copy is not current any more. */
+  | 'behind'
+  /** The volume has a file system. */
+  | 'formatted'
+  /** Its copy has the data that the volume begins with. */
+  | 'filled'
+  /** Its copy has the new size. */
+  | 'enlarged'
+  /** Its disk has no room for the new size. */
+  | 'full'
+  /** The file system has it, too. */
+  | 'extended';
+
+/** Whether a machine is lost, and nothing that must not run twice is left on it. */
+export type IsLost = (node: string) => boolean;
+
+type Decide = (copies: VolumeCopies, node: string, isLost: IsLost) => Result<VolumeCopies>;
+
+const refuse = (why: string): Result<never> => failed(new SkeinError('conflict', why));
+
+const isCurrent = ({ current }: VolumeCopies, node: string): boolean => current.includes(node);
+
+const nodesOf = ({ copies }: VolumeCopies): string[] => copies.map(({ node }) => node);
+
+/** In the order of the copies. */
+const withNode = (
+  copies: VolumeCopies,
+  nodes: readonly string[] | undefined,
+  node: string,
+): string[] => nodesOf(copies).filter((one) => one === node || nodes?.includes(one) === true);
+
+const behindWhom = ({ current }: VolumeCopies, node: string): Result<never> =>
+  refuse(
+    `the copy on ${node} is behind, and the only current one is on ${current.join(' and ')}: the volume waits for that machine`,
+  );
+
+const DECISIONS: Readonly<Record<Decision, Decide>> = {
+  take: (copies, node, isLost) => {
+    const { writer = node } = copies;
+    if (writer !== node && !isLost(writer))
+      return refuse(`a pod on ${writer} still has the volume`);
+    // Without data, any copy will do.
+    if (!copies.isFormatted) return ok({ ...copies, current: nodesOf(copies), writer: node });
+    if (!isCurrent(copies, node)) return behindWhom(copies, node);
+    return ok({ ...copies, current: writer === node ? copies.current : [node], writer: node });
+  },
+  release: ({ writer, ...copies }, node) =>
+    writer === node ? ok(copies) : refuse(`${node} does not write`),
+  alone: (copies, node) => {
+    if (!isCurrent(copies, node)) return behindWhom(copies, node);
+    const { writer = node } = copies;
+    return writer === node
+      ? ok({ ...copies, current: [node] })
+      : refuse(`the volume is written on ${writer}`);
+  },
+  complete: (copies, node) =>
+    isCurrent(copies, node)
+      ? ok({ ...copies, current: nodesOf(copies) })
+      : behindWhom(copies, node),
+  behind: (copies, node) => {
+    const current = copies.current.filter((one) => one !== node);
+    return current.length > 0
+      ? ok({ ...copies, current })
+      : refuse(`no other copy is as current as that on ${node}`);
+  },
+  formatted: (copies, node) =>
+    copies.writer === node
+      ? ok({ ...copies, isFormatted: true })
+      : refuse(`${node} does not write`),
+  filled: ({ source, ...copies }, node) =>
+    source !== undefined && isCurrent(copies, node)
+      ? ok(copies)
+      : refuse(`the volume does not begin with data on ${node}`),
+  enlarged: ({ full = [], ...copies }, node) => {
+    if (copies.growsTo === undefined) return refuse('the volume does not grow');
+    const left = full.filter((one) => one !== node);
+    const grown = withNode(copies, copies.grown, node);
+    return ok({ ...copies, grown, ...(left.length > 0 && { full: left }) });
+  },
+  full: (copies, node) =>
+    copies.growsTo === undefined || copies.grown?.includes(node) === true
+      ? refuse(`the copy on ${node} need not grow`)
+      : ok({ ...copies, full: withNode(copies, copies.full, node) }),
+  extended: ({ growsTo, grown = [], ...copies }, node) =>
+    growsTo !== undefined && grown.length === copies.copies.length && copies.writer === node
+      ? ok({ ...copies, sizeBytes: growsTo })
+      : refuse('the copies have not grown yet'),
+};
+
+/** A copy that is behind may be made anew, in its old size. */
+function withoutLostGrowth({ grown = [], ...copies }: VolumeCopies): VolumeCopies {
+  const left = grown.filter((node) => isCurrent(copies, node));
+  return left.length === 0 ? copies : { ...copies, grown: left };
+}
+
+export const decide = (
+  decision: Decision,
+  copies: VolumeCopies,
+  node: string,
+  isLost: IsLost,
+): Result<VolumeCopies> => {
+  const next = DECISIONS[decision](copies, node, isLost);
+  return next.ok ? ok(withoutLostGrowth(next.value)) : next;
+};
+
+/** What the log says of machines. Their pods may outlive their peers, so the lease of these counts, too. */
+export const lostIn =
+  (view: Pick<ObjectView, 'get'>, records: Pick<StoreView, 'get'>): IsLost =>
+  (name) => {
+    const node = view.get('Node', '', name);
+    if (node !== undefined && isNodeReady(node)) return false;
+    const isOff = (node?.spec?.taints ?? []).some(({ key }) => key === OUT_OF_SERVICE);
+    return isOff || leaseKeys(name).every((key) => records.get(key) === undefined);
+  };
+
+/** The duty that makes copies, and puts them elsewhere. */
+export const COPIES_DUTY = 'volume-copies';
+
+/** The leader decides once more, from the same state. */
+export const copiesRule = (records: Pick<StoreView, 'get'>): RecordRule => ({
+  prefix: COPIES_PREFIX,
+  refuse: ({ before, isPinned, value }, { behalf, node, view }) => {
+    if (behalf?.type === 'duty' && behalf.duty === COPIES_DUTY) return undefined;
+    const copies = before && decodeCopies(before.value);
+    if (behalf !== undefined || node === undefined || copies === undefined || !isPinned) {
+      return 'only nodes decide about copies, from the state that they have read';
+    }
+    const isLost = lostIn(view, records);
+    const isAllowed = (Object.keys(DECISIONS) as Decision[]).some((one) => {
+      const next = decide(one, copies, node, isLost);
+      return next.ok && encodeCopies(next.value) === value;
+    });
+    return isAllowed ? undefined : `node ${node} may not decide this about copies`;
+  },
+});

@@ -1,0 +1,46 @@
+// A record that changes with every webhook and policy, so that no write overtakes a new one.
+//
+//   a webhook or policy is written --> the record is written with it
+//   any other write                --> succeeds only if the record is as it was when the write was decided
+
+import type { Compare, Operation, StoreView } from '../../../consensus/index.ts';
+import type { KindId, KindName } from '../../kinds/kinds.ts';
+import type { RecordRule } from './proposed-writes.ts';
+
+const KEY = '/skein/admission';
+
+/** The kinds that say who is asked before a write. */
+export const CONFIGURING = [
+  'MutatingWebhookConfiguration',
+  'ValidatingWebhookConfiguration',
+  'MutatingAdmissionPolicy',
+  'MutatingAdmissionPolicyBinding',
+  'ValidatingAdmissionPolicy',
+  'ValidatingAdmissionPolicyBinding',
+] as const satisfies readonly KindName[];
+
+const configuring: ReadonlySet<KindId> = new Set(CONFIGURING);
+export const isConfiguring = (kind: KindId): boolean => configuring.has(kind);
+
+type Records = Pick<StoreView, 'get'>;
+
+/** 0 in a zone that never had any. */
+export const admissionRevision = (records: Records): number => records.get(KEY)?.modRevision ?? 0;
+
+/** For a write that was decided when the record had this revision. Empty in a zone that never had any. */
+export const underAdmission = (records: Records, decidedAt: number): readonly Compare[] =>
+  admissionRevision(records) === 0 ? [] : [{ target: 'mod', key: KEY, is: '=', to: decidedAt }];
+
+export const isUnderAdmission = (compare: readonly Compare[]): boolean =>
+  compare.some(({ key }) => key === KEY);
+
+/** Accompanies each write of these kinds. */
+export const admissionChange: Operation = { type: 'put', key: KEY, value: '' };
+
+export const admissionRecordRule: RecordRule = {
+  prefix: KEY,
+  refuse: (_, { objects }) =>
+    objects.some(({ key }) => isConfiguring(key.kind))
+      ? undefined
+      : 'it changes only together with a webhook or a policy',
+};

@@ -1,0 +1,65 @@
+// On whose behalf a peer writes to the log: a user, a duty, the leader, the authority, or the peer itself.
+
+import type { Requester } from '../../kinds/kind-definition.ts';
+
+/** The request that a user was allowed to make, as authorizers see it. */
+export interface Deed {
+  readonly verb: string;
+  readonly group: string;
+  /** The plural name of the resource. */
+  readonly resource: string;
+  /** Empty for the object itself. */
+  readonly subresource: string;
+  /** Empty for cluster-wide requests. */
+  readonly namespace: string;
+  /** Empty for a new object whose name the server may generate, and for requests about all objects. */
+  readonly name: string;
+}
+
+export type Behalf =
+  /** The authenticated user of a request, and what was requested. */
+  | { readonly type: 'user'; readonly user: Requester; readonly deed: Deed }
+  /** The holder of this duty. */
+  | { readonly type: 'duty'; readonly duty: string }
+  /** The leader of the zone, which writes which nodes are lost, which members have left, and what has expired. */
+  | { readonly type: 'leader' }
+  /** A holder of the cluster's authority, which admits new members. */
+  | { readonly type: 'authority' };
+
+/** The text that the leader's check reads. */
+export const formatBehalf = (behalf: Behalf): string => JSON.stringify(behalf);
+
+const isText = (value: unknown): value is string => typeof value === 'string';
+
+/** Undefined for text that this version does not know. */
+export function parseBehalf(text: string): Behalf | undefined {
+  let said: Partial<Record<string, unknown>> | null;
+  try {
+    said = JSON.parse(text) as typeof said;
+  } catch {
+    return undefined;
+  }
+  switch (said?.['type']) {
+    case 'leader':
+    case 'authority':
+      return { type: said['type'] };
+    case 'duty':
+      return isText(said['duty']) ? { type: 'duty', duty: said['duty'] } : undefined;
+    case 'user': {
+      const { user, deed } = said as { user?: Partial<Requester>; deed?: Partial<Deed> };
+      const isUser =
+        isText(user?.name) && Array.isArray(user.groups) && user.groups.every((one) => isText(one));
+      const isDeed = [
+        deed?.verb,
+        deed?.group,
+        deed?.resource,
+        deed?.subresource,
+        deed?.namespace,
+        deed?.name,
+      ].every((one) => isText(one));
+      return isUser && isDeed ? (said as unknown as Behalf) : undefined;
+    }
+    default:
+      return undefined;
+  }
+}

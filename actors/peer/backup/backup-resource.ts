@@ -1,0 +1,56 @@
+// A backup as an API resource: creating one answers with its bytes.
+
+import { failed, ok } from '../../../runtime/index.ts';
+import type { Logger } from '../../../runtime/index.ts';
+import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
+import { backupLock } from '../../zone/backup/backup-key.ts';
+import { attendedStream } from './idle-timeout-stream.ts';
+import { takeBackup } from './backup-source.ts';
+import type { BackupSource } from './backup-source.ts';
+import { refuse } from '../resources/extra-replies.ts';
+
+/** Each keeps what changes meanwhile in memory until its reader has all of it. */
+const AT_ONCE_LIMIT = 2;
+/** A reader that takes nothing for this long is cut off. */
+const UNREAD_MS = 60_000;
+
+export interface BackupPorts extends BackupSource {
+  /** The API of a peer that holds the authority, while this one does not. */
+  readonly holderApi: () => string | undefined;
+  readonly log: Logger;
+}
+
+export function backups(ports: BackupPorts): ExtraResource {
+  let underWay = 0;
+
+  const create = async ({ body }: ExtraRequest) => {
+    const spec = (body['spec'] ?? {}) as Readonly<Record<string, unknown>>;
+    const lock = backupLock.safeParse(spec['lock']);
+    if (!lock.success) {
+      return refuse('invalid', 'spec.lock must be made from a passphrase: skein backup does that');
+    }
+    const elsewhere = ports.authority() === undefined ? ports.holderApi() : undefined;
+    if (elsewhere !== undefined) return ok({ elsewhere });
+    if (underWay >= AT_ONCE_LIMIT) {
+      return refuse('overloaded', `${underWay} backups are on their way from this peer: ask later`);
+    }
+    underWay++;
+    const taken = await takeBackup(ports, lock.data);
+    if (!taken.ok) {
+      underWay--;
+      return failed(taken.error);
+    }
+    const stream = attendedStream(taken.value.bytes, ports.clock, UNREAD_MS);
+    stream.once('error', ({ message }) => ports.log.warn('a backup is given up', { why: message }));
+    stream.once('close', () => underWay--);
+    return ok({ stream });
+  };
+
+  return {
+    plural: 'backups',
+    singular: 'backup',
+    kind: 'Backup',
+    verbs: ['create'],
+    handler: create,
+  };
+}

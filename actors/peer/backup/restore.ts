@@ -1,0 +1,130 @@
+// Founds a zone again from a backup, with this machine as its first peer.
+//
+//   backup, checked to its end --> log of the new zone --> credentials: from here on this is a member
+//                  any error or crash before: as if nothing had been done
+
+import { existsSync } from 'node:fs';
+import { boxTo } from '../../zone/pki/secret-keys.ts';
+import { nodeDisk, refoundLog } from '../../../consensus/index.ts';
+import type { Identity } from '../../../mesh/index.ts';
+import type { Clock, Logger, Random } from '../../../runtime/index.ts';
+import { SkeinError } from '../../../runtime/index.ts';
+import { decodeAuthority } from '../../zone/pki/certificate-authority.ts';
+import type { Authority } from '../../zone/pki/certificate-authority.ts';
+import { writeCredentials } from '../../zone/pki/file-credentials.ts';
+import type { Credentials } from '../../zone/pki/file-credentials.ts';
+import { founderCredentials, founderRecords } from '../../zone/pki/bootstrap.ts';
+import type { Issuer } from '../../zone/pki/certificate-issuer.ts';
+import { apiAddressOf, FIRST_NETWORK } from '../../objects/routing/zone-network.ts';
+import { openBackup, readLabel, volumeFile } from '../../zone/backup/backup-file.ts';
+import type { BackupLabel } from '../../zone/backup/backup-file.ts';
+import { secretKeysIn } from './backup-source.ts';
+import type { BackupManifest } from './backup-source.ts';
+import { lettingGo } from './stale-state.ts';
+import { hostLabel } from '../host/host-machine.ts';
+import type { HostOptions } from '../host/host-options.ts';
+
+interface RestorationWish {
+  /** Of the credentials. */
+  readonly path: string;
+  readonly logDirectory: string;
+  readonly identity: Identity;
+  readonly name: string | undefined;
+  readonly zone: string | undefined;
+  readonly isWitness: boolean;
+  readonly addresses: readonly string[];
+  readonly issuer: Issuer;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Logger;
+}
+
+/** Tells one backup from another. */
+const nameOf = ({ cluster, createdAt }: BackupLabel): string => `${cluster} ${createdAt}`;
+
+/**
+ * The credentials are on disk when they are returned. Rejects with invalid, unauthorized, corrupt, unsupported or
+ * conflict, and then nothing was written.
+ */
+export async function restoreZone(
+  wish: RestorationWish,
+  { file, passphrase = '' }: NonNullable<HostOptions['restore']>,
+): Promise<Credentials> {
+  const { identity, issuer, clock, random } = wish;
+  const disk = nodeDisk();
+  const backup = await openBackup<BackupManifest>(disk, file, passphrase);
+  try {
+    const { label, manifest } = backup;
+    checkWish(wish, label);
+    const authority = authorityIn(manifest);
+    const name = wish.name ?? hostLabel();
+    const founder = { identity, name, zone: label.zone, addresses: wish.addresses };
+    // If the zone has other ranges, the certificate is renewed as soon as its log is open.
+    const apiAddress = apiAddressOf(FIRST_NETWORK);
+    const founded = await founderCredentials(
+      founder,
+      manifest.cluster,
+      authority,
+      issuer,
+      apiAddress,
+    );
+    const epoch = await refoundLog({
+      disk,
+      directory: wish.logDirectory,
+      state: backup.state,
+      term: manifest.term,
+      random,
+      changes: function* (view) {
+        const nowMs = clock.wallMs();
+        yield* lettingGo(view, nowMs, (namespace, claim) =>
+          existsSync(volumeFile(file, namespace, claim)),
+        );
+        yield founderRecords(founder, authority, nowMs);
+        yield secretKeysIn(manifest).map((key) =>
+          boxTo(identity.peer, identity.sealing.publicKey, key),
+        );
+      },
+    });
+    const credentials = { ...founded, restored: nameOf(label) };
+    await writeCredentials(wish.path, credentials);
+    const { cluster, revision, createdAt } = label;
+    wish.log.warn('the zone begins again from a backup', { cluster, revision, createdAt, epoch });
+    return credentials;
+  } finally {
+    await backup.close();
+  }
+}
+
+function checkWish({ zone, isWitness }: RestorationWish, label: BackupLabel): void {
+  if (isWitness) {
+    const sentence =
+      'a witness runs no pods and cannot be the first peer of a restored zone: leave out --witness';
+    throw new SkeinError('invalid', sentence);
+  }
+  if (zone === undefined || zone === label.zone) return;
+  throw new SkeinError(
+    'conflict',
+    `the backup is of zone ${label.zone}, not ${zone}: leave out --zone`,
+  );
+}
+
+function authorityIn({ authority }: BackupManifest): Authority {
+  const decoded = decodeAuthority(Buffer.from(authority, 'base64'));
+  if (!decoded.ok) throw decoded.error;
+  return decoded.value;
+}
+
+/**
+ * A service is started with the same words each time, so a peer that was restored from this backup goes on, even if the
+ * file is gone. Rejects with conflict for any other member.
+ */
+export async function assertRestored({ restored, name, cluster }: Credentials, file: string) {
+  if (restored !== undefined) {
+    const label = await readLabel(nodeDisk(), file).catch(() => undefined);
+    if (label === undefined || nameOf(label) === restored) return;
+  }
+  throw new SkeinError(
+    'conflict',
+    `this data directory belongs to ${name}, a member of ${cluster}, and was not changed: leave out --restore, or restore into an empty one with --data DIR`,
+  );
+}

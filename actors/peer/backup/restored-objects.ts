@@ -1,0 +1,101 @@
+// Brings objects of a backup into a form in which they can be created again in a cluster that goes on. Pure.
+//
+// Whatever only the server decides is left out, and so are bonds to what is gone: nodes, volumes and owners.
+
+import type { Job } from 'kubernetes-types/batch/v1.d.ts';
+import type { PersistentVolumeClaim, Pod, Service } from 'kubernetes-types/core/v1.d.ts';
+import { controllerOf } from '../../kinds/meta/meta.ts';
+import type { KindId, KubernetesObject, ObjectKey } from '../../kinds/kinds.ts';
+import { isMirror } from '../../kinds/pod/mirror-pod.ts';
+import { isEnding } from '../../objects/finalizers.ts';
+import { unbound } from '../../objects/storage/volume-claims.ts';
+
+/** Others make these, or they tell what is over. */
+const NEVER: ReadonlySet<KindId> = new Set(['Event', 'EndpointSlice', 'Endpoints']);
+
+/** What others need is created first, and what needs others last. */
+const FIRST: readonly KindId[] = [
+  'Namespace',
+  'ServiceAccount',
+  'Secret',
+  'ConfigMap',
+  'PersistentVolumeClaim',
+  'Service',
+];
+
+export interface BackedUpObject {
+  readonly key: ObjectKey;
+  readonly object: KubernetesObject;
+}
+
+/** Whether it is brought back with its namespace: not if a controller makes it, or if it was about to end. */
+export const isReturned = ({ key, object }: BackedUpObject): boolean =>
+  !NEVER.has(key.kind) &&
+  controllerOf(object) === undefined &&
+  !isEnding(object) &&
+  !(key.kind === 'Pod' && isMirror(object as Pod));
+
+const rankOf = ({ key }: BackedUpObject): number => {
+  const rank = FIRST.indexOf(key.kind);
+  return rank < 0 ? FIRST.length : rank;
+};
+
+export const inOrder = (objects: readonly BackedUpObject[]): readonly BackedUpObject[] =>
+  [...objects].sort((a, b) => rankOf(a) - rankOf(b));
+
+/** The object as a manifest of a new one. */
+export function asNew({ key, object }: BackedUpObject): KubernetesObject {
+  const {
+    metadata,
+    status: _status,
+    ...rest
+  } = bare(key.kind, object) as KubernetesObject & {
+    readonly status?: unknown;
+  };
+  const { name, namespace, labels, annotations, finalizers } = metadata ?? {};
+  const kept = { name, namespace, labels, annotations, finalizers };
+  const given = Object.entries(kept).filter(([, value]) => value !== undefined);
+  return { ...rest, metadata: Object.fromEntries(given) };
+}
+
+function bare(kind: KindId, object: KubernetesObject): KubernetesObject {
+  switch (kind) {
+    case 'Pod':
+      return withoutNode(object as Pod);
+    case 'PersistentVolumeClaim':
+      return unbound(object as PersistentVolumeClaim);
+    case 'Service':
+      return withoutAddress(object as Service);
+    case 'Job':
+      return withoutSelector(object as Job);
+    default:
+      return object;
+  }
+}
+
+/** No pod can be created with the containers that somebody added to look into it. */
+function withoutNode(pod: Pod): Pod {
+  const { nodeName: _node, ephemeralContainers: _added, ...spec } = pod.spec!;
+  return { ...pod, spec };
+}
+
+/** Another Service may have its address by now. Its node ports stay, since people outside know them. */
+function withoutAddress(service: Service): Service {
+  const { clusterIP, clusterIPs: _all, healthCheckNodePort: _port, ...spec } = service.spec ?? {};
+  return { ...service, spec: { ...spec, ...(clusterIP === 'None' && { clusterIP }) } };
+}
+
+/** A Job gets a selector for its own uid, unless its maker chose one. */
+function withoutSelector(job: Job): Job {
+  const { selector: _selector, ...spec } = job.spec!;
+  if (spec.manualSelector === true) return job;
+  const template = { ...spec.template, metadata: withoutJob(spec.template.metadata) };
+  return { ...job, metadata: withoutJob(job.metadata), spec: { ...spec, template } };
+}
+
+const OF_JOB = /^(batch\.kubernetes\.io\/)?(controller-uid|job-name)$/;
+
+function withoutJob(metadata: Job['metadata'] = {}): NonNullable<Job['metadata']> {
+  const labels = Object.entries(metadata.labels ?? {}).filter(([name]) => !OF_JOB.test(name));
+  return { ...metadata, labels: Object.fromEntries(labels) };
+}

@@ -1,0 +1,93 @@
+// The schedule of backups as an API resource. There is one for the whole zone, named `zone`.
+
+import { speaks } from '../../../consensus/index.ts';
+import type { Operation, Store } from '../../../consensus/index.ts';
+import type { Clock } from '../../../runtime/index.ts';
+import { failed, SkeinError } from '../../../runtime/index.ts';
+import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
+import { inNameOf } from '../../objects/store/object-store.ts';
+import {
+  backupSchedule,
+  reportIn,
+  reportKey,
+  scheduleIn,
+  scheduleKey,
+  SCHEDULES,
+} from '../../zone/backup/backup-schedule.ts';
+import { apiVersion, refuse, reply, timeText } from '../resources/extra-replies.ts';
+
+const NAME = 'zone';
+const kind = 'BackupSchedule';
+
+export interface SchedulePorts {
+  readonly store: Pick<Store, 'view' | 'transact'>;
+  readonly clock: Clock;
+}
+
+export function backupSchedules({ store, clock }: SchedulePorts): ExtraResource {
+  const objects = (): readonly object[] => {
+    const schedule = scheduleIn(store.view);
+    if (schedule === undefined) return [];
+    const { setAtMs, ...spec } = schedule;
+    const { madeAtMs, failedAtMs, making: _making, ...told } = reportIn(store.view) ?? {};
+    const times = { madeAt: timeText(madeAtMs), failedAt: timeText(failedAtMs) };
+    const metadata = { name: NAME, creationTimestamp: timeText(setAtMs) };
+    return [{ kind, apiVersion, metadata, spec, status: { ...times, ...told } }];
+  };
+
+  /** What came of an earlier schedule goes with it. */
+  const write = async (schedule: Operation, { behalf }: ExtraRequest) => {
+    const keys = [scheduleKey, reportKey];
+    const compare = keys.map((key) => {
+      const to = store.view.get(key)?.modRevision ?? 0;
+      return { target: 'mod', key, is: '=', to } as const;
+    });
+    const success = [schedule, { type: 'delete', key: reportKey } as const];
+    const written = await store.transact({ compare, success }, inNameOf(behalf));
+    if (!written.ok) return written;
+    if (written.value.succeeded) return undefined;
+    return failed(new SkeinError('overloaded', 'the schedule was changed meanwhile: ask again'));
+  };
+
+  const set = async (request: ExtraRequest) => {
+    const spec = backupSchedule.safeParse(request.body['spec']);
+    if (!spec.success) {
+      const [issue] = spec.error.issues;
+      return refuse('invalid', `spec.${issue!.path.join('.')}: ${issue!.message}`);
+    }
+    if (spec.data.freeze === true && spec.data.volumes !== true) {
+      return refuse('invalid', 'spec.freeze: needs spec.volumes');
+    }
+    if (spec.data.volumes === true && !speaks(store.view, 'volume-schedules')) {
+      const remedy = 'upgrade all peers, then run skein upgrade finish';
+      return refuse('invalid', `spec.volumes: older peers would leave the volumes out: ${remedy}`);
+    }
+    const value = JSON.stringify({ ...spec.data, setAtMs: clock.wallMs() });
+    const refusal = await write({ type: 'put', key: scheduleKey, value }, request);
+    return refusal ?? reply(objects()[0]);
+  };
+
+  const remove = async (request: ExtraRequest) => {
+    const [before] = objects();
+    if (before === undefined) return refuse('not-found', 'no backups are scheduled');
+    return (await write({ type: 'delete', key: scheduleKey }, request)) ?? reply(before);
+  };
+
+  return {
+    plural: SCHEDULES,
+    singular: 'backupschedule',
+    kind,
+    verbs: ['get', 'list', 'create', 'delete'],
+    handler: async (request) => {
+      const { verb, name } = request;
+      if (name !== '' && name !== NAME) {
+        return refuse('not-found', `there is one schedule only, named ${NAME}`);
+      }
+      if (verb === 'create') return set(request);
+      if (verb === 'delete') return remove(request);
+      const items = objects();
+      if (verb === 'list') return reply({ kind: `${kind}List`, apiVersion, metadata: {}, items });
+      return items.length === 0 ? refuse('not-found', 'no backups are scheduled') : reply(items[0]);
+    },
+  };
+}

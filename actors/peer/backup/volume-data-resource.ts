@@ -1,0 +1,125 @@
+// The data of a volume as an API resource: all its files as one stream, or pieces of such a stream to fill it.
+//
+// A pod must have the volume, because that brings it to a machine, and that machine's peer answers.
+
+import { z } from 'zod';
+import type { Mesh } from '../../../mesh/index.ts';
+import { ok } from '../../../runtime/index.ts';
+import type { Clock, Result } from '../../../runtime/index.ts';
+import type {
+  ExtraReferral,
+  ExtraReply,
+  ExtraRequest,
+  ExtraResource,
+  ExtraStream,
+} from '../../api/extra-resources.ts';
+import { fillVolume } from '../../node/containers/volumes/disk/volume-archive.ts';
+import type { VolumeFilling } from '../../node/containers/volumes/disk/volume-archive.ts';
+import type { Objects } from '../../objects/objects.ts';
+import { readVolume } from './volume-reading.ts';
+import type { Work } from '../peer-parts.ts';
+import { apiVersion, refuse } from '../resources/extra-replies.ts';
+
+const KIND = 'VolumeData';
+/** Tells clients that `spec.freeze` was obeyed. Peers of 0.2.0 ignore that field. */
+const FROZEN_TYPE = 'application/octet-stream; frozen=true';
+
+const spec = z.object({
+  /** The pod, and the name that the volume has in it. */
+  pod: z.string(),
+  volume: z.string(),
+  /** Freezes the containers that use the volume while it is read. */
+  freeze: z.boolean().default(false),
+  /** Absent to read all of it. */
+  piece: z
+    .object({
+      /** Where in the stream it begins. */
+      offset: z.number().int().min(0),
+      /** In base64. */
+      data: z.string(),
+      isLast: z.boolean(),
+    })
+    .optional(),
+});
+
+type Spec = z.infer<typeof spec>;
+
+interface VolumeDataParts {
+  readonly objects: Pick<Objects, 'view'>;
+  readonly mesh: Pick<Mesh, 'self' | 'memberNamed'>;
+  /** Undefined at a witness. */
+  readonly work: Pick<Work, 'volumes' | 'driver'> | undefined;
+  readonly clock: Clock;
+}
+
+export function volumeData({ objects, mesh, work, clock }: VolumeDataParts): ExtraResource {
+  const fillings = new Map<string, VolumeFilling>();
+
+  const fill = async (
+    path: string,
+    { offset, data, isLast }: NonNullable<Spec['piece']>,
+  ): Promise<Result<ExtraReply>> => {
+    if (offset === 0 && !fillings.has(path)) {
+      fillings.set(
+        path,
+        fillVolume(path, () => fillings.delete(path)),
+      );
+    }
+    const filling = fillings.get(path);
+    if (filling?.hereBytes() !== offset) {
+      const why = `the volume does not go on at byte ${offset}: its peer was started anew, or somebody else fills it. Begin again`;
+      return refuse('invalid', why);
+    }
+    await filling.add(Buffer.from(data, 'base64'));
+    const done = isLast ? await filling.finish() : ok(undefined);
+    if (!done.ok) return done;
+    return ok({ body: { apiVersion, kind: KIND, status: { hereBytes: filling.hereBytes() } } });
+  };
+
+  const create = async ({
+    namespace,
+    body,
+  }: ExtraRequest): Promise<Result<ExtraReply | ExtraStream | ExtraReferral>> => {
+    const asked = spec.safeParse(body['spec']);
+    if (!asked.success) return refuse('invalid', `spec: ${z.prettifyError(asked.error)}`);
+    const { pod: name, volume, piece, freeze } = asked.data;
+    const pod = objects.view.get('Pod', namespace, name);
+    const node = pod?.spec?.nodeName ?? '';
+    const member = mesh.memberNamed(node);
+    if (pod === undefined || member === undefined) {
+      return refuse('not-found', `pod ${namespace}/${name} is on no machine`);
+    }
+    if (member.peer !== mesh.self) {
+      const { api } = member.facts;
+      return api === undefined
+        ? refuse('not-found', `the peer of node ${node} does not say where its API is`)
+        : ok({ elsewhere: api });
+    }
+    const podUid = pod.metadata?.uid ?? '';
+    const path = await work?.volumes.findPath(podUid, volume);
+    if (work === undefined || path === undefined) {
+      return refuse(
+        'not-found',
+        `pod ${namespace}/${name} has no volume "${volume}" with files here`,
+      );
+    }
+    if (piece !== undefined) return fill(path, piece);
+    const files = await readVolume(
+      { ...work, view: objects.view, clock },
+      { podUid, volume, freeze },
+    );
+    return files.ok
+      ? ok({ stream: files.value, ...(freeze && { contentType: FROZEN_TYPE }) })
+      : files;
+  };
+
+  return {
+    namespaced: true,
+    plural: 'volumedata',
+    singular: 'volumedatum',
+    kind: KIND,
+    verbs: ['create'],
+    isUnlisted: true,
+    handler: create,
+  };
+}

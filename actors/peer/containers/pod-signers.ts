@@ -1,0 +1,20 @@
+// Puts together how this node asks signers for the certificates of its pods.
+
+import { speaks } from '../../../consensus/index.ts';
+import { failed, SkeinError } from '../../../runtime/index.ts';
+import type { Signers } from '../../node/containers/volumes/pod-certificates.ts';
+import type { OpenedParts } from '../peer-parts.ts';
+
+const TOO_EARLY =
+  'not all peers of this zone know podcertificaterequests yet: update them, then run `skein upgrade finish`';
+
+export const signersBy = (
+  createKey: Signers['createKey'],
+  { store, objects }: OpenedParts,
+): Signers => ({
+  createKey,
+  write: async (write) =>
+    speaks(store.view, 'definitions')
+      ? objects.write([write])
+      : failed(new SkeinError('unsupported', TOO_EARLY)),
+});

@@ -1,0 +1,35 @@
+// An acceptance as an API resource: a person lets the copies go that the home of a namespace does not have any more.
+
+import { ok } from '../../../runtime/index.ts';
+import type { Store } from '../../../consensus/index.ts';
+import type { ExtraResource } from '../../api/extra-resources.ts';
+import { inNameOf } from '../../objects/store/object-store.ts';
+import { ownZone } from '../../objects/federation/charter.ts';
+import { acceptedKey, findingOf } from '../../zone/federation/mirroring/mirror-conflict.ts';
+import { ACCEPTANCES } from '../../zone/federation/mirroring/record-rules.ts';
+import { apiVersion, refuse } from '../resources/extra-replies.ts';
+
+export const acceptances = ({
+  store,
+}: {
+  readonly store: Pick<Store, 'view' | 'transact'>;
+}): ExtraResource => ({
+  plural: ACCEPTANCES,
+  singular: 'acceptance',
+  kind: 'Acceptance',
+  verbs: ['create'],
+  handler: async ({ body, behalf }) => {
+    const { name } = (body['metadata'] ?? {}) as { readonly name?: unknown };
+    if (typeof name !== 'string' || name === '') {
+      return refuse('invalid', 'metadata.name must be the name of the namespace');
+    }
+    const finding = findingOf(store.view, ownZone(store.view) ?? '', name);
+    if (finding?.lacking === undefined) {
+      return refuse('invalid', `this zone keeps nothing of ${name} that its home does not have`);
+    }
+    const success = [{ type: 'put', key: acceptedKey(name), value: '' }] as const;
+    const written = await store.transact({ compare: [], success }, inNameOf(behalf));
+    if (!written.ok) return written;
+    return ok({ body: { kind: 'Acceptance', apiVersion, metadata: { name } } });
+  },
+});

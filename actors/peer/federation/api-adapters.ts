@@ -1,0 +1,52 @@
+// What this machine's API has to do with other zones: it leads there, knows their users, and has a name of its zone.
+
+import type { Duplex } from 'node:stream';
+import type { Store, StoreView } from '../../../consensus/index.ts';
+import type { Ties } from '../../../mesh/index.ts';
+import type { Clock } from '../../../runtime/index.ts';
+import type { OtherZones } from '../../api/http/zone-proxy.ts';
+import { dial } from '../../node/containers/streams/local-pod-streams.ts';
+import { watchAlways } from '../../objects/store/resumable-watch.ts';
+import { charterKey, charterOf, ownZone, ownZoneKey } from '../../objects/federation/charter.ts';
+import { apiAddressOf, networkOf } from '../../objects/routing/zone-network.ts';
+import { passTo } from '../../objects/federation/cross-zone-connection.ts';
+import { serverNameOf } from '../../objects/federation/server-names.ts';
+
+/** A client waits 10 s for the handshake, which comes after this. */
+const PASSAGE_MS = 5_000;
+
+/** The authorities of the APIs of all other zones, PEM by zone. */
+export function guestAuthorities(view: Pick<StoreView, 'get'>): ReadonlyMap<string, string> {
+  const self = ownZone(view);
+  const others = Object.entries(charterOf(view)?.zones ?? {}).filter(
+    ([zone, { apiAuthority }]) => zone !== self && apiAuthority !== '',
+  );
+  return new Map(others.map(([zone, { apiAuthority }]) => [zone, apiAuthority]));
+}
+
+/** What every API of this zone is called, for certificates: its address for containers, and its name for other zones. */
+export function zoneHosts(view: Pick<StoreView, 'get'>): readonly string[] {
+  const self = ownZone(view);
+  const names = self === undefined ? [] : [serverNameOf(self)];
+  return [apiAddressOf(networkOf(view)), ...names];
+}
+
+export const waysToApis = (ties: Ties, clock: Clock): OtherZones => ({
+  names: () => ties.zones().map(({ name }) => name),
+  open: (zone) => passTo(ties, clock, { zone, passage: { to: 'api' }, withinMs: PASSAGE_MS }),
+});
+
+/** Calls `changed` when zones came or went, or this one got its name. Returns a function that stops it. */
+export function followCharter(store: Store, changed: () => void): () => void {
+  const stops = [charterKey, ownZoneKey].map((key) =>
+    watchAlways(store, key, `${key}\0`, { events: changed, skipped: changed }),
+  );
+  return () => stops.forEach((stop) => stop());
+}
+
+/** Connects to this machine's own API, for a guest; undefined while that does not listen. */
+export async function enterApi(api: string): Promise<Duplex | undefined> {
+  const { hostname, port } = new URL(api);
+  const opened = await dial(hostname.replace(/^\[|\]$/g, ''), Number(port));
+  return opened.ok ? opened.value : undefined;
+}

@@ -1,0 +1,38 @@
+// What this zone would run for a shared workload, as its scheduler sees it from this peer's replica.
+
+import type { Pod } from 'kubernetes-types/core/v1.d.ts';
+import { isPodActive } from '../../kinds/pod/pod-status.ts';
+import { selectorOf } from '../../kinds/values/label-selectors.ts';
+import { runtimeHandlerOf } from '../../objects/containers/runtime-handler.ts';
+import type { Offer, OfferQuestion } from '../../objects/federation/capacity-offers.ts';
+import type { ClusterView } from '../../zone/scheduling/cluster-view.ts';
+import { offerFor } from '../../zone/scheduling/capacity-offer.ts';
+import { pictureOf } from '../scheduling/cluster-snapshot.ts';
+import type { PictureParts } from '../scheduling/cluster-snapshot.ts';
+
+/** Many questions come at once when a whole application is applied, and are answered from one picture. */
+const PICTURE_MS = 1_000;
+
+/** The template may come from another zone; one that makes no sense makes it throw. */
+export function createOffers(parts: PictureParts): (question: OfferQuestion) => Offer {
+  const { clock, objects } = parts;
+  let last: { readonly picture: ClusterView; readonly atMs: number } | undefined;
+  const picture = (): ClusterView => {
+    const atMs = clock.monotonicMs();
+    if (last === undefined || last.atMs + PICTURE_MS < atMs) {
+      last = { picture: pictureOf(parts), atMs };
+      clock.setTimer(PICTURE_MS, () => (last = undefined));
+    }
+    return last.picture;
+  };
+  return ({ namespace, name, template, count }) => {
+    const { metadata, spec } = template as Pick<Pod, 'metadata' | 'spec'>;
+    const pod = { metadata: { ...metadata, name, namespace }, ...(spec && { spec }) };
+    const { view } = objects;
+    const selector = selectorOf(view.get('Deployment', namespace, name)?.spec?.selector);
+    const running = view
+      .listSelected('Pod', namespace, selector)
+      .filter((one) => isPodActive(one) && (one.spec?.nodeName ?? '') !== '');
+    return offerFor(picture(), { pod, handler: runtimeHandlerOf(pod, view), count, running });
+  };
+}

@@ -1,0 +1,91 @@
+// Emptying a zone as an API resource, named like the zone: what would move, doing it, and opening the zone again.
+
+import type { Store } from '../../../consensus/index.ts';
+import type { Ties } from '../../../mesh/index.ts';
+import { failed, ok, SkeinError } from '../../../runtime/index.ts';
+import type { Result } from '../../../runtime/index.ts';
+import type { ExtraResource } from '../../api/extra-resources.ts';
+import type { Objects } from '../../objects/objects.ts';
+import { charterOf, ownZone } from '../../objects/federation/charter.ts';
+import type { Charter, CharterDesk, ZoneEntry } from '../../objects/federation/charter.ts';
+import { freeRoom } from '../../zone/federation/distribution/free-capacity.ts';
+import { lossOf, pinnedTo } from '../../zone/federation/distribution/zone-loss-forecast.ts';
+import { stayingPods } from '../../zone/federation/distribution/staying-pods.ts';
+import { apiVersion, refuse, reply } from '../resources/extra-replies.ts';
+
+export interface EvacuationParts {
+  readonly store: Pick<Store, 'view'>;
+  readonly objects: Pick<Objects, 'view'>;
+  readonly ties: Pick<Ties, 'zones'>;
+  readonly charter: Pick<CharterDesk, 'change'>;
+}
+
+/** The most pods that an answer names. */
+const STAYING_LIMIT = 100;
+
+export function evacuations({ store, objects, ties, charter }: EvacuationParts): ExtraResource {
+  const object = (zone: string, entry: ZoneEntry) => {
+    const { view } = objects;
+    const room = freeRoom(view, store.view, ties);
+    const loss = lossOf(view, store.view, zone, room);
+    const staying = zone === ownZone(store.view) ? stayingPods(view, store.view) : undefined;
+    return {
+      kind: 'Evacuation',
+      apiVersion,
+      metadata: { name: zone },
+      spec: { enabled: entry.isDrained === true },
+      status: {
+        moves: loss.workloads,
+        pinned: pinnedTo(view, store.view, zone),
+        missingMillis: loss.missingMillis,
+        // Only the zone itself knows its pods.
+        ...(staying && { stays: staying.slice(0, STAYING_LIMIT), staying: staying.length }),
+        writes: Object.entries(charterOf(store.view)?.namespaces ?? {})
+          .filter(([, { home }]) => home === zone)
+          .map(([namespace]) => namespace),
+      },
+    };
+  };
+  const answer = (zone: string) => {
+    const entry = charterOf(store.view)?.zones[zone];
+    return entry === undefined ? refuse('not-found', nobody(zone)) : reply(object(zone, entry));
+  };
+  const set = async (zone: string, isDrained: boolean) => {
+    const known = charterOf(store.view)?.zones[zone];
+    if (known !== undefined && (known.isDrained === true) !== isDrained) {
+      const changed = await charter.change((now) => withDrained(now, zone, isDrained));
+      if (!changed.ok) return changed;
+    }
+    return answer(zone);
+  };
+  return {
+    plural: 'evacuations',
+    singular: 'evacuation',
+    kind: 'Evacuation',
+    verbs: ['get', 'create', 'delete'],
+    handler: ({ verb, name, body }) => {
+      if (verb === 'get') return answer(name);
+      if (verb === 'delete') return set(name, false);
+      const zone = (body['metadata'] as { readonly name?: unknown } | undefined)?.name;
+      return typeof zone === 'string'
+        ? set(zone, true)
+        : refuse('invalid', 'metadata.name is the zone that is to be emptied');
+    },
+  };
+}
+
+const nobody = (zone: string): string => `no zone is named "${zone}": skein zones lists them`;
+
+/** The last open zone stays open: its copies would have nowhere to go. */
+export function withDrained(charter: Charter, zone: string, isDrained: boolean): Result<Charter> {
+  const entry = charter.zones[zone];
+  if (entry === undefined) return failed(new SkeinError('not-found', nobody(zone)));
+  const { isDrained: _before, ...rest } = entry;
+  const zones = { ...charter.zones, [zone]: isDrained ? { ...rest, isDrained } : rest };
+  const isOpen = (one: ZoneEntry): boolean => one.isDrained !== true && one.isWitness !== true;
+  if (!Object.values(zones).some(isOpen)) {
+    const why = `no other zone could run the copies of ${zone}: open one first, with skein zones open ZONE`;
+    return failed(new SkeinError('invalid', why));
+  }
+  return ok({ ...charter, zones });
+}

@@ -1,0 +1,72 @@
+// Opens a peer's ways to other zones: which there are is what the charter in its log says.
+
+import { levelOf } from '../../../consensus/index.ts';
+import type { Store } from '../../../consensus/index.ts';
+import { createTies, ownNews, untied } from '../../../mesh/index.ts';
+import type { KnownZone, Mesh, OwnState, Ties, ZoneNews } from '../../../mesh/index.ts';
+import { charterKey, charterOf, ownZone, ownZoneKey } from '../../objects/federation/charter.ts';
+import { watchAlways } from '../../objects/store/resumable-watch.ts';
+import type { PeerPorts } from '../peer-ports.ts';
+
+/** A leader that was not in touch for longer has no quorum that counts. */
+const QUORUM_AGE_MS = 10_000;
+
+export function openTies(
+  {
+    mesh: { guests, federation },
+    clock,
+    random,
+    log,
+  }: Pick<PeerPorts, 'mesh' | 'clock' | 'random' | 'log'>,
+  mesh: Mesh,
+  store: Store,
+): Ties & { readonly stop: () => void } {
+  if (guests === undefined) return untied;
+  const { view } = store;
+  return createTies({
+    ...federation,
+    guests,
+    mesh,
+    clock,
+    random,
+    log: log.child({ part: 'ties' }),
+    others: () => {
+      const self = ownZone(view);
+      return Object.entries(charterOf(view)?.zones ?? {})
+        .filter(([name]) => name !== self)
+        .map(([name, { cluster, membershipKey, next, addresses }]): KnownZone => ({
+          name,
+          cluster,
+          membershipKeys: [membershipKey, ...(next === undefined ? [] : [next.membershipKey])].map(
+            (key) => Buffer.from(key, 'base64'),
+          ),
+          addresses,
+        }));
+    },
+    onOthers: (changed) => {
+      const stops = [charterKey, ownZoneKey].map((key) =>
+        watchAlways(store, key, `${key}\0`, { events: changed, skipped: changed }),
+      );
+      // Only voters dial, and a peer that has just started does not know yet that it is one.
+      stops.push(store.onStatus(changed));
+      return () => stops.forEach((stop) => stop());
+    },
+    own: () => (ownZone(view) === undefined ? undefined : ownState(store, '')),
+  });
+}
+
+/** `name` is for a zone without a charter. */
+function ownState(store: Store, name: string): OwnState {
+  const { view } = store;
+  const { leader, voters, staleMs } = store.status();
+  return {
+    zone: ownZone(view) ?? name,
+    charter: charterOf(view)?.version ?? 0,
+    level: levelOf(view),
+    hasQuorum: leader !== undefined && staleMs < QUORUM_AGE_MS,
+    voters,
+  };
+}
+
+export const newsOf = (mesh: Pick<Mesh, 'members'>, store: Store, name: string): ZoneNews =>
+  ownNews(mesh.members(), ownState(store, name));

@@ -1,0 +1,54 @@
+// Passes the last edits of a lost home to its successor, as an administrator of this zone would write them there.
+
+import { askZone } from '../../../mesh/index.ts';
+import type { Ties } from '../../../mesh/index.ts';
+import { failed, ok, SkeinError } from '../../../runtime/index.ts';
+import type { Clock } from '../../../runtime/index.ts';
+import { answeredWrite } from '../../api/federation/write-protocol.ts';
+import type { AskedWrite } from '../../api/federation/write-protocol.ts';
+import { builtInKinds } from '../../kinds/served-kinds.ts';
+import type { LateWrite, WriteLate } from '../../zone/federation/mirroring/write-replay.ts';
+
+const ANSWER_MS = 10_000;
+/** The home knows them with the prefix of this zone, and its roles decide. */
+const USER = { name: 'late-edits', groups: ['system:masters'] };
+
+function askedOf({ key, object, revision, uid }: LateWrite): AskedWrite {
+  const { group, version, plural, namespaced } = builtInKinds.stored(key.kind)!.names;
+  const root = group === '' ? `/api/${version}` : `/apis/${group}/${version}`;
+  const place = namespaced ? `/namespaces/${key.namespace}` : '';
+  const resourceVersion = String(revision);
+  const { managedFields: _fields, ...metadata } = object?.metadata ?? {};
+  const body =
+    object === undefined
+      ? { kind: 'DeleteOptions', apiVersion: 'v1', preconditions: { resourceVersion, uid } }
+      : { ...object, metadata: { ...metadata, resourceVersion, uid } };
+  return {
+    method: object === undefined ? 'DELETE' : 'PUT',
+    path: `${root}${place}/${plural}/${key.name}`,
+    query: '',
+    headers: { 'content-type': 'application/json', 'user-agent': 'skein-late-edits' },
+    body: Buffer.from(JSON.stringify(body)),
+    user: USER,
+    version: { here: resourceVersion, there: resourceVersion },
+  };
+}
+
+export const createLateWriter =
+  (ties: Pick<Ties, 'open'>, clock: Clock): WriteLate =>
+  async (write) => {
+    const answered = await askZone(ties, clock, {
+      zone: write.home,
+      service: 'write',
+      ask: {},
+      message: askedOf(write),
+      answer: answeredWrite,
+      withinMs: ANSWER_MS,
+    });
+    if (!answered.ok) return answered;
+    const { status, body } = answered.value;
+    if (status < 300) return ok(undefined);
+    const { message = `status ${status}` } = JSON.parse(body) as { readonly message?: string };
+    const code = status >= 500 || status === 429 ? 'unavailable' : 'conflict';
+    return failed(new SkeinError(code, `${write.home} refused it: ${message}`));
+  };

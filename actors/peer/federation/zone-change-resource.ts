@@ -1,0 +1,32 @@
+// Changes of the charter that a person asks for, as an API resource: a zone taken out, or a survivor that goes on alone.
+
+import type { CharterDesk } from '../../objects/federation/charter.ts';
+import type { ExtraResource } from '../../api/extra-resources.ts';
+import { apiVersion, refuse, reply } from '../resources/extra-replies.ts';
+
+export const zoneChanges = ({
+  charter,
+}: {
+  readonly charter: Pick<CharterDesk, 'remove' | 'recover'>;
+}): ExtraResource => ({
+  plural: 'zonechanges',
+  singular: 'zonechange',
+  kind: 'ZoneChange',
+  verbs: ['create'],
+  handler: async ({ body }) => {
+    const { remove, recover } = (body['spec'] ?? {}) as Record<string, unknown>;
+    const isRemoval = typeof remove === 'string' && remove !== '' && recover === undefined;
+    if (!isRemoval && (recover !== true || remove !== undefined)) {
+      return refuse('invalid', 'spec.remove names a zone, or spec.recover is true: one of both');
+    }
+    const changed = isRemoval ? await charter.remove(remove) : await charter.recover();
+    if (!changed.ok) return changed;
+    const { epoch, version, voters, zones } = changed.value;
+    return reply({
+      kind: 'ZoneChange',
+      apiVersion,
+      metadata: {},
+      status: { epoch, version, voters, zones: Object.keys(zones) },
+    });
+  },
+});

@@ -1,0 +1,37 @@
+// How this zone appears in a charter: by the keys in its log, and the current addresses of its voters.
+
+import type { Store } from '../../../consensus/index.ts';
+import type { Mesh } from '../../../mesh/index.ts';
+import { failed, ok, SkeinError } from '../../../runtime/index.ts';
+import type { Result } from '../../../runtime/index.ts';
+import type { ZoneEntry } from '../../objects/federation/charter.ts';
+import { clusterKey, parseCluster, parsePeer, peerKey } from '../../zone/pki/records.ts';
+import { currentAddresses, observedAddresses } from '../../zone/federation/charter/own-entry.ts';
+
+/** Errors: unavailable, in a zone without an authority of its own. */
+export function zoneEntry(
+  { view, status }: Pick<Store, 'view' | 'status'>,
+  mesh: Pick<Mesh, 'member'>,
+): Result<ZoneEntry> {
+  const record = view.get(clusterKey);
+  if (record === undefined) {
+    const sentence = 'this zone has no keys of its own, so no other can be tied to it';
+    return failed(new SkeinError('unavailable', sentence));
+  }
+  const { name, membershipKey, apiAuthority, next } = parseCluster(record.value);
+  const voters = [...status().voters].sort().flatMap((peer) => mesh.member(peer) ?? []);
+  const addresses = voters.flatMap(({ peer, addresses: gossiped, facts }) => {
+    const listed = view.get(peerKey(peer));
+    const recorded = listed === undefined ? [] : parsePeer(listed.value).addresses;
+    return [...new Set([...observedAddresses(facts), ...currentAddresses(gossiped, recorded)])];
+  });
+  return ok({
+    cluster: name,
+    membershipKey,
+    apiAuthority,
+    ...(next !== undefined && {
+      next: { membershipKey: next.membershipKey, apiAuthority: next.apiAuthority },
+    }),
+    addresses,
+  });
+}

@@ -1,0 +1,141 @@
+// Zones as API resources: what this peer sees of each, and tying this one to others.
+
+import { withoutWildcards } from '../../../mesh/index.ts';
+import type { Ties, ZoneSight } from '../../../mesh/index.ts';
+import type { Clock, Result } from '../../../runtime/index.ts';
+import type { Store } from '../../../consensus/index.ts';
+import type { ExtraColumn, ExtraResource } from '../../api/extra-resources.ts';
+import { charterOf, ownZone } from '../../objects/federation/charter.ts';
+import type { Charter } from '../../objects/federation/charter.ts';
+import { serverNameOf } from '../../objects/federation/server-names.ts';
+import { standingsOf } from '../../objects/federation/zone-records.ts';
+import type { Standing } from '../../objects/federation/zone-records.ts';
+import type { TyingWish } from './federating.ts';
+import { apiVersion, refuse, reply, timeText } from '../resources/extra-replies.ts';
+
+export interface ZoneParts {
+  readonly store: Pick<Store, 'view'>;
+  readonly ties: Pick<Ties, 'zones'>;
+  readonly clock: Clock;
+  /** The name of this zone while it has no charter. */
+  readonly zone: string;
+  /** What this zone tells others of itself. */
+  readonly ownNews: () => ZoneSight['news'];
+  /** Returns the names of the other zones. */
+  readonly tie: (wish: TyingWish) => Promise<Result<readonly string[]>>;
+}
+
+type ZoneState = 'here' | 'open' | 'silent' | 'returning' | 'drained';
+
+const text = (part: 'spec' | 'status', key: string): ExtraColumn['cell'] => {
+  return (object) => {
+    const value = (object[part] as Record<string, unknown> | undefined)?.[key];
+    return typeof value === 'string' || typeof value === 'number' ? String(value) : '';
+  };
+};
+
+export function zones(parts: ZoneParts): ExtraResource {
+  const list = (): readonly { readonly metadata: { readonly name: string } }[] => {
+    const { view } = parts.store;
+    const self = ownZone(view) ?? parts.zone;
+    const charter = charterOf(view);
+    const standings = standingsOf(view);
+    const sights = new Map(parts.ties.zones().map((sight) => [sight.name, sight]));
+    const names = Object.keys(charter?.zones ?? { [self]: undefined }).sort();
+    return names.map((name) =>
+      zoneObject(parts, name, name === self, charter, sights.get(name), standings.get(name)),
+    );
+  };
+  return {
+    plural: 'zones',
+    singular: 'zone',
+    kind: 'Zone',
+    verbs: ['get', 'list'],
+    columns: [
+      { name: 'Name', type: 'string', cell: (o) => (o['metadata'] as { name: string }).name },
+      { name: 'State', type: 'string', cell: text('status', 'state') },
+      { name: 'Peers', type: 'string', cell: text('status', 'peers') },
+      { name: 'Price', type: 'string', cell: text('status', 'price') },
+    ],
+    handler: ({ verb, name }) => {
+      if (verb === 'list') {
+        return reply({ kind: 'ZoneList', apiVersion, metadata: {}, items: list() });
+      }
+      const found = list().find(({ metadata }) => metadata.name === name);
+      return found === undefined
+        ? refuse('not-found', `no zone is named "${name}": skein zones lists them`)
+        : reply(found);
+    },
+  };
+}
+
+function zoneObject(
+  { clock, ownNews }: ZoneParts,
+  name: string,
+  isHere: boolean,
+  charter: Charter | undefined,
+  sight: ZoneSight | undefined,
+  standing: Standing | undefined,
+) {
+  const entry = charter?.zones[name];
+  const news = isHere ? ownNews() : sight?.news;
+  const quietMs = sight && !sight.isHeard ? clock.monotonicMs() - sight.sinceMs : undefined;
+  const state = (): ZoneState => {
+    if (entry?.isDrained === true) return 'drained';
+    if (isHere) return 'here';
+    return sight?.isHeard === true
+      ? standing?.state === 'returning'
+        ? 'returning'
+        : 'open'
+      : 'silent';
+  };
+  const homes = Object.entries(charter?.namespaces ?? {}).filter(([, { home }]) => home === name);
+  return {
+    kind: 'Zone',
+    apiVersion,
+    metadata: { name },
+    spec: {
+      cluster: entry?.cluster,
+      addresses: withoutWildcards(entry?.addresses ?? []),
+      // By which clients find its API at any peer, and know it.
+      ...(entry !== undefined &&
+        !isHere && { serverName: serverNameOf(name), apiAuthority: entry.apiAuthority }),
+      ...(entry?.isWitness === true && { witness: true }),
+    },
+    status: {
+      state: state(),
+      ...(quietMs !== undefined && {
+        silentSince: timeText(Math.round(clock.wallMs() - quietMs)),
+      }),
+      ...(news !== undefined && {
+        peers: `${news.alivePeers}/${news.peers}`,
+        freeCpuMillis: news.freeCpuMillis,
+        price: news.price,
+        writable: news.hasQuorum,
+      }),
+      votes: charter?.voters.includes(name) ?? true,
+      homeOf: homes.map(([namespace]) => namespace).sort(),
+      ...(sight?.roundTripMs !== undefined && { roundTripMs: Math.round(sight.roundTripMs) }),
+    },
+  };
+}
+
+/** Ties the zone that is asked to that of another peer. */
+export const zoneTies = ({ tie }: Pick<ZoneParts, 'tie'>): ExtraResource => ({
+  plural: 'zoneties',
+  singular: 'zonetie',
+  kind: 'ZoneTie',
+  verbs: ['create'],
+  handler: async ({ body }) => {
+    const { address, token, name } = (body['spec'] ?? {}) as Record<string, unknown>;
+    if (typeof address !== 'string' || typeof token !== 'string') {
+      return refuse('invalid', 'spec.address and spec.token say whom to ask, and by which right');
+    }
+    if (name !== undefined && typeof name !== 'string') {
+      return refuse('invalid', 'spec.name is the name that this zone gets among the others');
+    }
+    const tied = await tie({ address, token, name });
+    if (!tied.ok) return tied;
+    return reply({ kind: 'ZoneTie', apiVersion, metadata: {}, status: { zones: tied.value } });
+  },
+});

@@ -1,0 +1,247 @@
+// Alerts, silences and tests of receivers as API resources.
+
+import { speaks } from '../../../consensus/index.ts';
+import type { Operation, Store } from '../../../consensus/index.ts';
+import type { Mesh } from '../../../mesh/index.ts';
+import { failed, SkeinError } from '../../../runtime/index.ts';
+import type { Clock } from '../../../runtime/index.ts';
+import type { ExtraRequest, ExtraResource, ExtraResources } from '../../api/extra-resources.ts';
+import { hash64 } from '../../kinds/values/stable-hash.ts';
+import type { Objects } from '../../objects/objects.ts';
+import { inNameOf } from '../../objects/store/object-store.ts';
+import { firingIn, idOf, isOrphan } from '../../zone/health/alert.ts';
+import type { Alert } from '../../zone/health/alert.ts';
+import { topicsOf } from '../../zone/health/pending-notifications.ts';
+import type { Told } from '../../zone/health/pending-notifications.ts';
+import { testNotice } from '../../zone/health/notification.ts';
+import type { Place } from '../../zone/health/notification.ts';
+import { QUORUM_PATIENCE_MS, quorumAlert } from '../../zone/health/quorum-watch-actor.ts';
+import { receiverOf } from '../../zone/health/receivers/receiver.ts';
+import type { TellReceiver } from '../../zone/health/receivers/receiver.ts';
+import {
+  silencedBy,
+  silenceKey,
+  SILENCES,
+  SILENCES_LIMIT,
+  silencesIn,
+  silenceWish,
+  withdrawnNodes,
+} from '../../zone/health/silences.ts';
+import type { Silence } from '../../zone/health/silences.ts';
+import { toldIn } from '../../zone/health/delivery.ts';
+import { apiVersion, refuse, reply, timeText } from '../resources/extra-replies.ts';
+
+export interface AlertParts {
+  readonly store: Pick<Store, 'status' | 'transact' | 'view'>;
+  readonly mesh: Pick<Mesh, 'member' | 'self'>;
+  readonly objects: Pick<Objects, 'view'>;
+  readonly clock: Clock;
+  readonly tell: TellReceiver;
+  readonly place: () => Place;
+}
+
+export const alertResources = (parts: AlertParts): ExtraResources => [
+  alerts(parts),
+  silences(parts),
+  tests(parts),
+];
+
+type Json = Readonly<Record<string, unknown>>;
+
+const textAt =
+  (part: 'spec' | 'status', key: string) =>
+  (object: Json): string => {
+    const value = (object[part] as Json | undefined)?.[key];
+    return typeof value === 'string' ? value : '';
+  };
+
+const nameCell = (object: Json): string =>
+  (object['metadata'] as { readonly name?: string } | undefined)?.name ?? '';
+
+/** Whoever may list them in a namespace sees those of its things; those of machines need the right for all. */
+function alerts({ store, mesh, objects, clock }: AlertParts): ExtraResource {
+  const listed = (
+    namespace: string,
+  ): readonly { readonly metadata: { readonly name: string } }[] => {
+    const nowMs = clock.wallMs();
+    const set = [...silencesIn(store.view).values()];
+    const withdrawn = withdrawnNodes(objects.view.list('Node'));
+    const why = (alert: Alert): string | undefined => silencedBy(alert, set, withdrawn, nowMs);
+    const firing = new Map(
+      [...firingIn(store.view)].filter(([, alert]) => !isOrphan(alert, objects.view)),
+    );
+    const { staleMs } = store.status();
+    // The log does not have it: nothing can be written there.
+    if (staleMs >= QUORUM_PATIENCE_MS) {
+      // A peer that has just started knows no moment.
+      const forMs = Number.isFinite(staleMs) ? staleMs : QUORUM_PATIENCE_MS;
+      const lost = quorumAlert({ store, mesh }, nowMs - forMs, nowMs);
+      firing.set(idOf(lost), lost);
+    }
+    const told = toldIn(store);
+    const isSilenced = (alert: Alert): boolean => why(alert) !== undefined;
+    const causes = new Map(
+      topicsOf({ firing, isSilenced }).flatMap(({ id, followers }) =>
+        followers.map((one) => [one, id] as const),
+      ),
+    );
+    return [...firing]
+      .filter(([, alert]) => namespace === '' || alert.namespace === namespace)
+      .map(([id, alert]) => alertObject(id, alert, told.get(id), why(alert), causes.get(alert)));
+  };
+  return {
+    plural: 'alerts',
+    singular: 'alert',
+    kind: 'Alert',
+    namespaced: true,
+    verbs: ['get', 'list'],
+    columns: [
+      { name: 'Name', type: 'string', cell: nameCell },
+      { name: 'Severity', type: 'string', cell: textAt('spec', 'severity') },
+      { name: 'Since', type: 'string', cell: textAt('status', 'since') },
+      { name: 'Title', type: 'string', cell: textAt('spec', 'title') },
+    ],
+    handler: ({ namespace, name }) => {
+      const items = listed(namespace);
+      if (name === '') return reply({ kind: 'AlertList', apiVersion, metadata: {}, items });
+      const found = items.find(({ metadata }) => metadata.name === name);
+      return found === undefined ? refuse('not-found', `no alert "${name}" fires`) : reply(found);
+    },
+  };
+}
+
+function alertObject(
+  id: string,
+  alert: Alert,
+  told: Told | undefined,
+  silenced: string | undefined,
+  cause: string | undefined,
+) {
+  const { sinceMs, firedAtMs, because: _because, log: _log, namespaceUid: _uid, ...spec } = alert;
+  const { namespace } = spec;
+  return {
+    kind: 'Alert',
+    apiVersion,
+    metadata: {
+      name: id,
+      ...(namespace !== '' && { namespace }),
+      creationTimestamp: timeText(firedAtMs),
+    },
+    spec,
+    status: {
+      since: timeText(sinceMs),
+      told: Object.entries(told?.by ?? {}).map(([receiver, { atMs }]) => ({
+        receiver,
+        at: timeText(atMs),
+      })),
+      // Told with that one.
+      ...(cause !== undefined && { partOf: cause }),
+      ...(silenced !== undefined && { silencedBy: silenced }),
+    },
+  };
+}
+
+function silences({ store, clock }: AlertParts): ExtraResource {
+  const kind = 'AlertSilence';
+  const objectOf = (name: string, { untilMs, setAtMs, by, ...spec }: Silence) => ({
+    kind,
+    apiVersion,
+    metadata: { name, creationTimestamp: timeText(setAtMs) },
+    spec: { ...spec, until: timeText(untilMs) },
+    status: { by },
+  });
+  const all = () =>
+    [...silencesIn(store.view)].filter(([, { untilMs }]) => untilMs > clock.wallMs());
+
+  /** Fails if somebody else was faster. */
+  const write = async (
+    operation: Operation & { readonly key: string },
+    { behalf }: ExtraRequest,
+  ) => {
+    const to = store.view.get(operation.key)?.modRevision ?? 0;
+    const compare = [{ target: 'mod', key: operation.key, is: '=', to } as const];
+    const written = await store.transact({ compare, success: [operation] }, inNameOf(behalf));
+    if (!written.ok) return written;
+    if (written.value.succeeded) return undefined;
+    return failed(new SkeinError('overloaded', 'somebody else changed it meanwhile: ask again'));
+  };
+
+  const set = async (request: ExtraRequest) => {
+    if (!speaks(store.view, 'alerts')) {
+      const why =
+        'some peers may still run an earlier release, which knows no alerts: finish the upgrade first, skein upgrade';
+      return refuse('invalid', why);
+    }
+    const wish = silenceWish.safeParse(request.body['spec']);
+    if (!wish.success) {
+      const [issue] = wish.error.issues;
+      return refuse('invalid', `spec.${issue!.path.join('.')}: ${issue!.message}`);
+    }
+    if (all().length >= SILENCES_LIMIT) {
+      return refuse('invalid', `there are ${SILENCES_LIMIT} silences already: end some of them`);
+    }
+    const { seconds, ...meant } = wish.data;
+    const setAtMs = clock.wallMs();
+    const untilMs = setAtMs + seconds * 1_000;
+    const silence: Silence = { ...meant, untilMs, setAtMs, by: request.user.name };
+    const value = JSON.stringify(silence);
+    const name = hash64(value).slice(0, 8);
+    const refusal = await write({ type: 'put', key: silenceKey(name), value }, request);
+    return refusal ?? reply(objectOf(name, silence));
+  };
+
+  return {
+    plural: SILENCES,
+    singular: 'alertsilence',
+    kind,
+    verbs: ['get', 'list', 'create', 'delete'],
+    columns: [
+      { name: 'Name', type: 'string', cell: nameCell },
+      { name: 'Rule', type: 'string', cell: textAt('spec', 'rule') },
+      { name: 'About', type: 'string', cell: textAt('spec', 'name') },
+      { name: 'Until', type: 'string', cell: textAt('spec', 'until') },
+      { name: 'By', type: 'string', cell: textAt('status', 'by') },
+      { name: 'Why', type: 'string', cell: textAt('spec', 'why') },
+    ],
+    handler: async (request) => {
+      const { verb, name } = request;
+      if (verb === 'create') return set(request);
+      const items = all();
+      if (verb === 'list') {
+        const objects = items.map(([key, one]) => objectOf(key, one));
+        return reply({ kind: `${kind}List`, apiVersion, metadata: {}, items: objects });
+      }
+      const found = items.find(([key]) => key === name);
+      if (found === undefined) return refuse('not-found', `there is no silence "${name}"`);
+      const object = objectOf(...found);
+      if (verb === 'get') return reply(object);
+      return (await write({ type: 'delete', key: silenceKey(name) }, request)) ?? reply(object);
+    },
+  };
+}
+
+/** Sends a receiver a word from the peer that is asked. */
+function tests({ objects, clock, tell, place }: AlertParts): ExtraResource {
+  const kind = 'AlertTest';
+  return {
+    plural: 'alerttests',
+    singular: 'alerttest',
+    kind,
+    verbs: ['create'],
+    handler: async ({ body, user }) => {
+      const name = textAt('spec', 'receiver')(body);
+      const object = objects.view.get('AlertReceiver', '', name);
+      if (object === undefined) {
+        return refuse('not-found', `there is no AlertReceiver "${name}"`);
+      }
+      const receiver = receiverOf(object, objects.view);
+      if (!receiver.ok) return receiver;
+      const isBeat = receiver.value.type === 'heartbeat';
+      const notice = isBeat ? undefined : testNotice(place(), user.name, clock.wallMs());
+      const told = await tell(receiver.value, notice, new AbortController().signal);
+      if (told.ok) return reply({ kind, apiVersion, metadata: { name }, status: { told: true } });
+      // What the receiver says is no fault of this API.
+      return refuse('invalid', `${name} was not told: ${told.error.message}`);
+    },
+  };
+}

@@ -1,0 +1,42 @@
+// What the doctor needs to examine the cluster, for those who ask and for alerts.
+
+import type { Store } from '../../../consensus/index.ts';
+import type { Clock } from '../../../runtime/index.ts';
+import type { ExaminationParts } from '../../node/health/examination.ts';
+import { proxyReport } from '../../objects/ingress/proxy-report.ts';
+import { parsePeer, peersEnd, peersPrefix } from '../../zone/pki/records.ts';
+import type { PeerRecord } from '../../zone/pki/records.ts';
+import { troubleWith } from '../../zone/backup/backup-schedule.ts';
+import { pendingRollbacks } from '../../zone/federation/mirroring/rollback.ts';
+import { hardLosses } from '../../zone/federation/distribution/zone-loss-forecast.ts';
+import type { OpenedParts } from '../peer-parts.ts';
+
+/** Present and former members. */
+export const recordsIn = ({ view }: Pick<Store, 'view'>): readonly PeerRecord[] =>
+  view.range(peersPrefix, peersEnd).kvs.map(({ value }) => parsePeer(value));
+
+export const membersIn = (store: Pick<Store, 'view'>): readonly PeerRecord[] =>
+  recordsIn(store).filter(({ endedAtMs }) => endedAtMs === undefined);
+
+interface Examiner {
+  readonly system: ExaminationParts['system'];
+  readonly mesh: ExaminationParts['mesh'];
+  readonly store: Pick<Store, 'status' | 'view'>;
+  readonly objects: Pick<OpenedParts['objects'], 'view'>;
+  readonly ties: Pick<OpenedParts['ties'], 'zones'>;
+}
+
+export const examinationParts = (
+  { system, mesh, store, objects, ties }: Examiner,
+  clock: Clock,
+): ExaminationParts => ({
+  system,
+  mesh,
+  clock,
+  view: objects.view,
+  register: { status: store.status, members: () => membersIn(store) },
+  backup: () => troubleWith(store.view, clock.wallMs()),
+  losses: () => hardLosses(objects.view, store.view, ties),
+  rollbacks: () => pendingRollbacks(store.view),
+  proxy: () => proxyReport(objects.view, store.view),
+});

@@ -1,0 +1,24 @@
+// The doctor as an API resource: the peer that is asked examines all others.
+
+import { ok } from '../../../runtime/index.ts';
+import { diagnose } from '../../node/health/diagnosis.ts';
+import { examine } from '../../node/health/examination.ts';
+import type { ExaminationParts } from '../../node/health/examination.ts';
+import type { ExtraResource } from '../../api/extra-resources.ts';
+
+/** Any name is accepted. The answer is always a new diagnosis of the whole cluster. */
+export const diagnoses = (parts: ExaminationParts): ExtraResource => ({
+  plural: 'diagnoses',
+  singular: 'diagnosis',
+  kind: 'Diagnosis',
+  verbs: ['get'],
+  handler: async ({ name }) =>
+    ok({
+      body: {
+        kind: 'Diagnosis',
+        apiVersion: 'skein.dev/v1',
+        metadata: { name },
+        status: diagnose(await examine(parts)),
+      },
+    }),
+});

@@ -1,0 +1,33 @@
+// What a node tells the doctor about its last probe and its local volumes.
+
+import type { MachineSurvey } from '../../node/health/machine-survey.ts';
+import type { ObjectView } from '../../objects/objects.ts';
+import { nodeOfLocalVolume } from '../../objects/storage/volume-claims.ts';
+import type { Work } from '../peer-parts.ts';
+
+const VOLUMES_LIMIT = 64;
+
+export async function surveyWork(
+  node: string,
+  view: Pick<ObjectView, 'get' | 'list'>,
+  work: Work | undefined,
+): Promise<Pick<MachineSurvey, 'lastProbe' | 'missingVolumes'>> {
+  if (work === undefined) return {};
+  // Only a volume that is older than its Node can belong to an earlier machine of this name.
+  const joinedAt = view.get('Node', '', node)?.metadata?.creationTimestamp ?? '';
+  const inherited = view
+    .list('PersistentVolume')
+    .filter((volume) => nodeOfLocalVolume(volume) === node)
+    .filter(({ metadata }) => (metadata?.creationTimestamp ?? '') < joinedAt)
+    .slice(0, VOLUMES_LIMIT);
+  const missingVolumes: string[] = [];
+  for (const { metadata, spec } of inherited) {
+    const found = await work.disk.checkHostPath(spec?.local?.path ?? '', 'Directory');
+    if (!found.ok) missingVolumes.push(metadata?.name ?? '');
+  }
+  const lastProbe = await work.probe?.lastResult();
+  return {
+    ...(lastProbe !== undefined && { lastProbe }),
+    ...(missingVolumes.length > 0 && { missingVolumes }),
+  };
+}

@@ -1,0 +1,17 @@
+// The port to what the probe needs of a real machine.
+
+import type { ProbeResult } from '../../../node/health/probe-result.ts';
+
+export interface ProbeMachine {
+  /** The command that runs the JavaScript which follows it, with the Node of this peer. */
+  readonly evaluate: readonly string[];
+  /** What a container must have of the machine for that command: the executable and its libraries. */
+  readonly paths: readonly string[];
+  /** Accepts connections until the returned function is called. Does nothing if the port is taken. */
+  readonly listen: (address: string, port: number) => Promise<() => void>;
+  /** Resolves with the reason if no TCP connection can be made. */
+  readonly connect: (address: string, port: number) => Promise<string | undefined>;
+  /** The last result outlives a restart of the peer. Neither function rejects. */
+  readonly load: () => Promise<ProbeResult | undefined>;
+  readonly save: (result: ProbeResult) => Promise<void>;
+}

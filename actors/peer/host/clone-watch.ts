@@ -1,0 +1,85 @@
+// Notices that another process has the identity of this peer, as after a machine was cloned, and ends the later of the two.
+//
+//   claim of its own from elsewhere --> who is there? --nobody, another peer--> an earlier life: nothing to do
+//                                          '--this very peer--> the one that began later ends, the other says so
+//   a word with its own signature, from a process that knows of it ---^
+//
+// The second way is for machines behind one announced address, where each may find only itself
+// (`mesh/identity/clone-detection.ts`).
+
+import { askWhoIsThere, generateIdentity } from '../../../mesh/index.ts';
+import { SkeinError, wait } from '../../../runtime/index.ts';
+import type { Credentials } from '../../zone/pki/file-credentials.ts';
+import type { Prepared } from './host-preparation.ts';
+
+type Parts = Pick<Prepared, 'identity' | 'startedMs' | 'meshAddress' | 'clock'> & {
+  readonly options: Pick<Prepared['options'], 'log' | 'dataDirectory'>;
+  readonly kept: { readonly current: () => Pick<Credentials, 'name' | 'membershipKey'> };
+};
+
+/** Two with one identity hear of each other within this, by whom both are linked to. */
+const HEARD_MS = 10_000;
+
+export interface TwinWatch {
+  /** This peer is said to be at these addresses, by its own word or by the list of members. */
+  readonly heard: (addresses: readonly string[]) => void;
+  /** Another living process has proven this identity, and began then. It may be told many times. */
+  readonly met: (startedMs: number) => void;
+  /** Resolves when a twin had time to be noticed; rejects when this peer must end because of one. */
+  readonly settled: () => Promise<void>;
+}
+
+/** `mustEnd` is called once, with a sentence for the owner. */
+export function watchForTwin(
+  { identity, kept, options, startedMs, meshAddress, clock }: Parts,
+  mustEnd: (why: SkeinError) => void,
+): TwinWatch {
+  const { log, dataDirectory } = options;
+  let isAsking = false;
+  let over: SkeinError | undefined;
+
+  let metMs: number | undefined;
+
+  /** `places` says where both are. */
+  const judge = (otherMs: number, places: string): void => {
+    if (otherMs === startedMs || over !== undefined) return;
+    const { name } = kept.current();
+    const both = `two machines have the identity of peer ${name}, ${places}, as after one was cloned`;
+    const remedy =
+      'on the clone remove the data directory, then join it as a new peer: skein join ADDRESS --token TOKEN --name NAME';
+    if (otherMs > startedMs) {
+      log.error(`${both}: the other one ends`, { remedy });
+      return;
+    }
+    const sentence = `${both}; this one began later and ends. If this is the clone, remove its data directory ${dataDirectory} and join it as a new peer, skein join ADDRESS --token TOKEN --name NAME; if it is the original, stop the other one first, then run skein join ADDRESS --token TOKEN with this directory`;
+    over = new SkeinError('conflict', sentence);
+    mustEnd(over);
+  };
+
+  const ask = async (address: string): Promise<void> => {
+    const authorityKey = Buffer.from(kept.current().membershipKey, 'base64');
+    // As a stranger: nobody lets itself in.
+    const found = await askWhoIsThere({ address, identity: generateIdentity(), authorityKey });
+    if (found.peer !== identity.peer) return;
+    judge(found.startedMs ?? 0, `at ${meshAddress} and at ${address}`);
+  };
+
+  return {
+    heard: (addresses) => {
+      const others = addresses.filter((address) => address !== meshAddress);
+      if (isAsking || over !== undefined || others.length === 0) return;
+      isAsking = true;
+      void Promise.allSettled(others.map(ask)).then(() => (isAsking = false));
+    },
+    met: (otherMs) => {
+      if (otherMs === metMs) return;
+      metMs = otherMs;
+      judge(otherMs, `one of them at ${meshAddress}`);
+    },
+    settled: async () => {
+      const untilMs = clock.monotonicMs() + HEARD_MS;
+      while (over === undefined && clock.monotonicMs() < untilMs) await wait(clock, 100);
+      if (over !== undefined) throw over;
+    },
+  };
+}

@@ -1,0 +1,217 @@
+// The adapters through which a peer reaches its machine: disk, clock, container engine, sockets.
+
+import { nodeDisk } from '../../../consensus/index.ts';
+import {
+  askWhoIsThere,
+  createFileAddressBook,
+  createPeerSigner,
+  MESH_TIMINGS,
+} from '../../../mesh/index.ts';
+import { createImmediateDispatcher } from '../../../runtime/index.ts';
+import { createLoadMeter } from '../../node/containers/node-status/node-capacity.ts';
+import { enforceMemoryBudget } from '../../node/containers/node-status/memory-cgroups.ts';
+import { createMachineStateReader } from '../../node/containers/node-status/node-machine-state.ts';
+import { createLocalPodFiles } from '../../node/containers/manifest/local-pod-files.ts';
+import { createNodeIscsiDisks } from '../../node/storage/iscsi/node-iscsi-disks.ts';
+import { openCsiDirectory } from '../../node/storage/csi/csi-directory.ts';
+import { createMachineRecordsFile } from '../../node/containers/machine-records-file.ts';
+import { NO_PLUGINS } from '../../node/containers/devices/plugins/device-plugins.ts';
+import { openPluginDirectory } from '../../node/containers/devices/plugins/plugin-directory.ts';
+import { createStaticPodDirectory } from '../../node/containers/static/static-pod-directory.ts';
+import { createPodKey } from '../../node/containers/volumes/node-pod-keys.ts';
+import { createNodeProber } from '../../node/containers/pod/node-prober.ts';
+import {
+  hasLoopbackRange,
+  machinePlatform,
+  machineResolvers,
+  podWorkDirectory,
+  readMachine,
+  readMachineDns,
+  readPrice,
+  readZoneMemory,
+  surveyHost,
+} from './host-machine.ts';
+import type { HostDrivers } from '../containers/adapters.ts';
+import type { HostOptions } from './host-options.ts';
+import type { MachineSurvey } from '../../node/health/machine-survey.ts';
+import { probeKernelByTcp } from '../../zone/replication/node-lifecycle/tcp-kernel-probe.ts';
+import { isShuttingDown } from './system-shutdown.ts';
+import type { Prepared } from './host-preparation.ts';
+import { hostMetrics } from '../metrics/adapters.ts';
+import { hostPodNetwork } from '../routing/adapters.ts';
+import { hostProbe } from '../health/probe/adapters.ts';
+import { createHostProxy } from '../ingress/adapters.ts';
+import { createHostVolumeDisk, createHostVolumeMounts } from '../storage/adapters.ts';
+import { sinceBootMs } from '../../node/containers/keeper/deadline.ts';
+import { keepSecretKeys } from '../../zone/pki/secret-key-distribution.ts';
+import type { MeshPorts, PeerPorts, ServicePorts } from '../peer-ports.ts';
+import { createDrbdDevices } from '../../node/storage/drbd/drbd-devices.ts';
+import { createDiskBlobFiles } from '../../node/images/disk-blob-files.ts';
+import { createDiskKeptBlobs } from '../../node/images/disk-loaded-blobs.ts';
+import { createHttpsRegistries } from '../../node/images/https-registries.ts';
+import { openLoopbackDoor } from '../../node/images/loopback-image-server.ts';
+import { createNodeDnsSockets } from '../../node/routing/dns/node-dns-sockets.ts';
+import { openMachinePackets } from '../../node/routing/nftables/nftables-support.ts';
+import { openServiceRange } from '../../node/routing/ip-service-range.ts';
+import { createLanAddressAnnouncer } from '../../node/routing/networks/lan-address-announcer.ts';
+import { networksInUse } from '../../node/routing/networks/machine-networks.ts';
+import { createUdpFrontListener } from '../../node/routing/udp-proxy-listener.ts';
+import { createNetFrontListener } from '../../node/routing/tcp-proxy-listener.ts';
+import { measureProcess } from '../../node/metrics/telemetry/peer/process-metrics.ts';
+
+/** The ports that do not depend on the peer's membership. */
+type MachineSide = Omit<PeerPorts, 'mesh' | 'services' | 'api' | 'onFailure'> & {
+  readonly mesh: Omit<MeshPorts, 'transport' | 'revocations'>;
+  readonly services: Omit<ServicePorts, 'claimAddress'>;
+};
+
+export function machinePorts({
+  options,
+  clock,
+  random,
+  places,
+  identity,
+  kept,
+  drivers,
+  logs,
+  address,
+  crashRecord,
+}: Prepared): MachineSide {
+  const { segmentBytes, staticPods, deviceDrivers, dataDirectory, priceFile } = options;
+  const deviceLog = options.log.child({ part: 'devices' });
+  const announcer = createLanAddressAnnouncer(random);
+  const ownPorts = [options.meshListen.port, options.apiListen.port];
+  const metrics = hostMetrics(places.metrics, options);
+  return {
+    clock,
+    random,
+    log: options.log,
+    dispatcher: createImmediateDispatcher(),
+    processing: crashRecord.processing,
+    mesh: {
+      signer: createPeerSigner(identity),
+      addressBook: createFileAddressBook(places.addressBook, options.log),
+      probeKernel: probeKernelByTcp,
+      timing: MESH_TIMINGS[options.network ?? 'lan'],
+      ...(options.join !== undefined && {
+        findMember: () =>
+          askWhoIsThere({
+            address: options.join!.address,
+            identity,
+            authorityKey: Buffer.from(kept.current().membershipKey, 'base64'),
+          }),
+      }),
+    },
+    zoneLog: {
+      disk: nodeDisk(),
+      directory: places.log,
+      keepSecretKeys: (store) =>
+        keepSecretKeys({
+          store,
+          self: identity.peer,
+          sealingKey: identity.sealing,
+          clock,
+          random,
+          log: options.log.child({ part: 'secrets' }),
+        }),
+      memory: readZoneMemory(),
+      ...(segmentBytes !== undefined && { segmentBytes }),
+    },
+    machine: {
+      description: readMachine(dataDirectory),
+      platform: machinePlatform(),
+      sinceBootMs,
+      isShuttingDown,
+      measureLoad: createLoadMeter(),
+      measureProcess,
+      createReader: ({ images }) => createMachineStateReader(dataDirectory, images),
+      enforceMemory: enforceMemoryBudget,
+      survey: (driver) => surveyWithEngine(driver, options, drivers),
+      ...(priceFile !== undefined && { readPrice: () => readPrice(priceFile) }),
+    },
+    pods: {
+      createDriver: drivers.create,
+      createVolumeDisk: (driver) =>
+        createHostVolumeDisk(driver, identity.peer, places.volumes, options.log),
+      createPodKey,
+      createVolumeMounts: (driver) =>
+        createHostVolumeMounts(driver, identity.peer, places.volumes, options.log),
+      iscsiDisks: createNodeIscsiDisks(options.log.child({ part: 'volumes' })),
+      ...(deviceDrivers !== undefined && {
+        openStorageDrivers: () =>
+          openCsiDirectory(deviceDrivers, clock, options.log.child({ part: 'storage' })),
+      }),
+      createProber: createNodeProber,
+      openDevices: () => ({
+        plugins:
+          deviceDrivers === undefined
+            ? NO_PLUGINS
+            : openPluginDirectory(deviceDrivers, clock, deviceLog),
+        records: createMachineRecordsFile(places.deviceClaims, 'claims', deviceLog),
+      }),
+      copies: createDrbdDevices({ directory: places.copies, address }),
+      broughtVolumes: createMachineRecordsFile(
+        places.broughtVolumes,
+        'volumes',
+        options.log.child({ part: 'volumes' }),
+      ),
+      dns: readMachineDns,
+      openLogs: logs.open,
+      ...(drivers.socket !== undefined && {
+        openNetwork: () => hostPodNetwork(drivers.socket!, identity),
+        images: {
+          files: createDiskBlobFiles(places.images),
+          kept: createDiskKeptBlobs(places.loadedImages),
+          openDoor: openLoopbackDoor,
+          registries: createHttpsRegistries(),
+        },
+      }),
+      ...(staticPods !== undefined && { staticPods: createStaticPodDirectory(staticPods) }),
+      probe: hostProbe(places.probe),
+      files: createLocalPodFiles(`${podWorkDirectory(identity.peer, places.pods)}/files`),
+    },
+    ...(metrics !== undefined && { metrics }),
+    services: {
+      listener: createNetFrontListener(),
+      datagramListener: createUdpFrontListener(),
+      ownPorts,
+      hasLoopbackRange: hasLoopbackRange(),
+      createProxy: (nodeAddress) =>
+        createHostProxy({
+          nodeAddress,
+          isOpen: drivers.names.includes('cri'),
+          peer: identity.peer,
+          places,
+          clock,
+          ownPorts,
+          isLent: announcer.isLent,
+        }),
+      ...(drivers.names.includes('cri') && {
+        machineAddress: address,
+        clusterNetwork: {
+          openServiceRange,
+          openPackets: openMachinePackets,
+          networksInUse,
+          announcer,
+          sockets: createNodeDnsSockets(),
+          resolvers: machineResolvers,
+        },
+      }),
+    },
+  };
+}
+
+/** Looks only at the engine that the peer uses: another one that answers, such as Docker's, does not help its pods. */
+async function surveyWithEngine(
+  driver: string | undefined,
+  options: HostOptions,
+  { socket, engineProblem }: HostDrivers,
+): Promise<MachineSurvey> {
+  const survey = await surveyHost(
+    driver,
+    socket === undefined ? options : { ...options, criSocket: socket },
+  );
+  if (engineProblem === undefined) return survey;
+  const noEngine = { why: engineProblem.slice(0, 1_024), isService: options.isService === true };
+  return { ...survey, noEngine };
+}

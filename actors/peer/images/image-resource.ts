@@ -1,0 +1,70 @@
+// Which images there are in the zone, at which peers, and what they take of their disks. Asked at that moment, never stored.
+
+import type { Mesh } from '../../../mesh/index.ts';
+import type { Result } from '../../../runtime/index.ts';
+import type { ExtraResource } from '../../api/extra-resources.ts';
+import { askForImages } from '../../node/images/image-lists.ts';
+import type { ImageList } from '../../node/images/image-lists.ts';
+import type { Work } from '../peer-parts.ts';
+import { apiVersion, reply } from '../resources/extra-replies.ts';
+
+interface Shown {
+  readonly names: readonly string[];
+  readonly sizeBytes: number;
+  readonly peers: string[];
+}
+
+export interface ImagesParts {
+  readonly mesh: Pick<Mesh, 'self' | 'members' | 'openStream'>;
+  /** Undefined at a witness. */
+  readonly work: Pick<Work, 'images'> | undefined;
+}
+
+const kind = 'Image';
+
+export function images({ mesh, work }: ImagesParts): ExtraResource {
+  const ask = (peer: string): Promise<Result<ImageList>> | undefined => {
+    if (peer !== mesh.self) return askForImages(mesh, peer);
+    return work?.images?.list();
+  };
+  const list = async (): Promise<object> => {
+    const asked = mesh
+      .members()
+      .filter(({ status, facts }) => status !== 'left' && facts.drivers?.includes('cri') === true)
+      .map(async ({ peer, facts }) => ({ name: facts.name ?? peer, told: await ask(peer) }));
+    const found = new Map<string, Shown>();
+    const peers: object[] = [];
+    const answers = await Promise.all(asked);
+    for (const { name, told } of answers.sort((a, b) => (a.name < b.name ? -1 : 1))) {
+      if (told === undefined) continue;
+      if (!told.ok) {
+        peers.push({ name, why: told.error.message });
+        continue;
+      }
+      const { images: held, usedBytes, loaded } = told.value;
+      peers.push({ name, images: held.length, usedBytes, loaded });
+      for (const { id, names, sizeBytes } of held) {
+        const known = found.get(id);
+        const all = [...new Set([...(known?.names ?? []), ...names])].sort();
+        found.set(id, { names: all, sizeBytes, peers: [...(known?.peers ?? []), name] });
+      }
+    }
+    const items = [...found]
+      .sort(([, a], [, b]) => b.sizeBytes - a.sizeBytes)
+      .map(([id, { names, sizeBytes, peers: at }]) => ({
+        kind,
+        apiVersion,
+        metadata: { name: id.replace(':', '-') },
+        spec: { names },
+        status: { sizeBytes, peers: at },
+      }));
+    return { kind: `${kind}List`, apiVersion, metadata: {}, items, peers };
+  };
+  return {
+    plural: 'images',
+    singular: 'image',
+    kind,
+    verbs: ['list'],
+    handler: async () => reply(await list()),
+  };
+}

@@ -1,0 +1,136 @@
+// Images that users bring as a file, as an API resource: first their blobs in pieces, then a name for the whole.
+
+import { z } from 'zod';
+import { speaks } from '../../../consensus/index.ts';
+import type { Store } from '../../../consensus/index.ts';
+import type { Mesh } from '../../../mesh/index.ts';
+import { ok } from '../../../runtime/index.ts';
+import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
+import { hash64 } from '../../kinds/values/stable-hash.ts';
+import { parseImageReference } from '../../kinds/values/image-reference.ts';
+import { blobsOf, takePiece } from '../../node/images/image-loading.ts';
+import { isDigest } from '../../objects/images/engine-content.ts';
+import {
+  BLOBS_LIMIT,
+  LOADED_IMAGES,
+  LOADED_IMAGES_LIMIT,
+  loadedImages,
+  loadedKey,
+} from '../../objects/images/loaded-images.ts';
+import type { LoadedImage } from '../../objects/images/loaded-images.ts';
+import { inNameOf } from '../../objects/store/object-store.ts';
+import type { Work } from '../peer-parts.ts';
+import { apiVersion, refuse, reply } from '../resources/extra-replies.ts';
+
+const kind = 'LoadedImage';
+
+const digest = z.string().refine(isDigest, 'this is no digest: sha256:…');
+const wish = z.union([
+  z.strictObject({
+    piece: z.strictObject({
+      digest,
+      sizeBytes: z.number().int().nonnegative(),
+      offset: z.number().int().nonnegative(),
+      data: z.base64(),
+    }),
+  }),
+  z.strictObject({ image: z.string(), digest }),
+]);
+
+export interface LoadedImagesParts {
+  readonly store: Pick<Store, 'view' | 'transact'>;
+  readonly mesh: Pick<Mesh, 'members'>;
+  /** Undefined at a witness. */
+  readonly work: Pick<Work, 'images'> | undefined;
+}
+
+/** Names in the API have neither slashes nor colons: `app-1-5b1f09c2`. */
+const nameOf = (image: string): string => {
+  const [last = ''] = image.split('/').slice(-1);
+  return `${last.toLowerCase().replace(/[^a-z0-9.]+/g, '-')}-${hash64(image).slice(0, 8)}`;
+};
+
+export function loadedImagesResource({ store, mesh, work }: LoadedImagesParts): ExtraResource {
+  const { view } = store;
+  const objectOf = ({ name, digest: root, blobs }: LoadedImage): object => ({
+    kind,
+    apiVersion,
+    metadata: { name: nameOf(name) },
+    spec: { image: name, digest: root },
+    status: { sizeBytes: blobs.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) },
+  });
+  /** A peer that keeps no images sends whoever asks to one that does. */
+  const elsewhere = () => {
+    const other = mesh
+      .members()
+      .find(({ status, facts }) => status === 'alive' && facts.drivers?.includes('cri') === true);
+    const api = other?.facts.api;
+    if (api !== undefined) return Promise.resolve(ok({ elsewhere: api }));
+    return refuse('invalid', 'no machine of this cluster has containerd, so none needs images');
+  };
+
+  const load = async ({ body, behalf }: ExtraRequest) => {
+    if (!speaks(view, 'images')) {
+      const sentence =
+        'some peers may still run an earlier release, which keeps no images: finish the upgrade first, skein upgrade';
+      return refuse('invalid', sentence);
+    }
+    const asked = wish.safeParse(body['spec']);
+    if (!asked.success) {
+      return refuse('invalid', 'spec has either a piece, or an image and its digest');
+    }
+    const kept = work?.images?.kept;
+    if (kept === undefined) return elsewhere();
+    if ('piece' in asked.data) {
+      const { data, ...place } = asked.data.piece;
+      const taken = await takePiece(kept, { ...place, bytes: Buffer.from(data, 'base64') });
+      if (!taken.ok) return taken;
+      return reply({ kind, apiVersion, metadata: {}, status: { hereBytes: taken.value } });
+    }
+    const { image, digest: root } = asked.data;
+    const reference = parseImageReference(image);
+    if (reference === undefined || reference.digest !== undefined) {
+      return refuse('invalid', `${JSON.stringify(image)} is no name with a tag, such as app:1`);
+    }
+    const blobs = await blobsOf(kept, root);
+    if (!blobs.ok) return blobs;
+    if (blobs.value.length > BLOBS_LIMIT) {
+      return refuse('invalid', `${image} has more than ${BLOBS_LIMIT} parts: load one platform`);
+    }
+    const key = loadedKey(image);
+    if (view.get(key) === undefined && loadedImages(view).length >= LOADED_IMAGES_LIMIT) {
+      const sentence = `${LOADED_IMAGES_LIMIT} images are loaded: take some away first, skein images unload`;
+      return refuse('invalid', sentence);
+    }
+    const value = { digest: root, blobs: blobs.value };
+    const written = await store.transact(
+      { compare: [], success: [{ type: 'put', key, value: JSON.stringify(value) }] },
+      inNameOf(behalf),
+    );
+    if (!written.ok) return written;
+    return reply(objectOf(loadedImages(view).find((one) => loadedKey(one.name) === key)!));
+  };
+
+  const unload = async ({ name, behalf }: ExtraRequest) => {
+    const found = loadedImages(view).find((one) => nameOf(one.name) === name);
+    if (found === undefined) return refuse('not-found', `no image ${name} was loaded`);
+    const written = await store.transact(
+      { compare: [], success: [{ type: 'delete', key: loadedKey(found.name) }] },
+      inNameOf(behalf),
+    );
+    return written.ok ? reply(objectOf(found)) : written;
+  };
+
+  return {
+    plural: LOADED_IMAGES,
+    singular: 'loadedimage',
+    kind,
+    verbs: ['list', 'create', 'delete'],
+    handler: (request) => {
+      if (request.verb === 'create') return load(request);
+      if (request.verb === 'delete') return unload(request);
+      const items = loadedImages(view).map(objectOf);
+      return reply({ kind: `${kind}List`, apiVersion, metadata: {}, items });
+    },
+  };
+}

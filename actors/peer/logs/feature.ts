@@ -1,0 +1,95 @@
+// Lets this peer search the logs of all, keep those of its pods, and make room with them.
+
+import type { Clock } from '../../../runtime/index.ts';
+import { archiveActor } from '../../node/logs/archive-actor.ts';
+import type { LiveLog } from '../../node/logs/archive-paths.ts';
+import { copierActor } from '../../node/logs/replicas/sender-actor.ts';
+import { copiesActor } from '../../node/logs/replicas/receiver-actor.ts';
+import { copiesProtocol } from '../../node/logs/replicas/replica-protocol.ts';
+import type { MachineSurvey } from '../../node/health/machine-survey.ts';
+import { exporterActor } from '../../node/logs/exports/exporter-actor.ts';
+import type { LogArchive } from '../../node/logs/log-archive.ts';
+import { createLogSearch } from '../../node/logs/log-search.ts';
+import type { LogSearch, SearchHere } from '../../node/logs/log-search.ts';
+import type { OpenedParts, Work } from '../peer-parts.ts';
+import { supervision } from '../supervision.ts';
+
+/** The logs of all containers that are still here. */
+async function liveLogs({ driver }: Pick<Work, 'driver'>): Promise<readonly LiveLog[]> {
+  const listed = await driver.containers();
+  if (!listed.ok) throw listed.error;
+  return listed.value
+    .filter(({ state }) => state !== 'created')
+    .map(({ podUid, name, attempt, logPath }) => ({
+      podUid,
+      container: name,
+      attempt,
+      path: logPath,
+    }));
+}
+
+function searchHere({ driver, logs }: Work): SearchHere | undefined {
+  if (logs === undefined) return undefined;
+  return async function* (question) {
+    yield* logs.search(question, await liveLogs({ driver }));
+  };
+}
+
+export const openLogSearch = (
+  node: string,
+  { mesh }: OpenedParts,
+  work: Work | undefined,
+  clock: Clock,
+): LogSearch =>
+  createLogSearch({
+    node,
+    mesh,
+    clock,
+    searchHere: work === undefined ? work : searchHere(work),
+    copies: work?.logs?.copies?.held,
+  });
+
+/** Keeps the logs of this machine, their copies elsewhere, and those of others here. */
+export function spawnArchive(
+  node: string,
+  { system, mesh, objects }: OpenedParts,
+  { logs, driver }: Work,
+): void {
+  if (logs === undefined) return;
+  const { copies, own, target, watch } = logs;
+  const sending = own && { node, own, watch, liveLogs: () => liveLogs({ driver }) };
+  if (sending !== undefined && copies !== undefined) {
+    const { held, keptMs } = copies;
+    system.spawn(copiesProtocol.path, copiesActor, { mesh, held }, supervision);
+    const hasPods = (): boolean => objects.view.podsOnNode(node).length > 0;
+    const copying = { ...sending, mesh, system, keptMs, hasPods };
+    system.spawn('log-copier', copierActor, copying, supervision);
+  }
+  if (sending !== undefined && target !== undefined) {
+    system.spawn('log-exporter', exporterActor, { ...sending, target }, supervision);
+  }
+  system.spawn(
+    'logs',
+    archiveActor,
+    { node, view: objects.view, mesh, archive: logs },
+    supervision,
+  );
+}
+
+/** Adds to a survey what was lost of logs. */
+export async function surveyLogs(
+  logs: Pick<LogArchive, 'losses'> | undefined,
+): Promise<Pick<MachineSurvey, 'logLosses'>> {
+  // A directory that cannot be read is told elsewhere.
+  const losses = await logs?.losses().catch(() => undefined);
+  if (losses === undefined) return {};
+  const { logs: count, deletedAgeMs, largest } = losses;
+  if (count === 0 && deletedAgeMs === undefined) return {};
+  return {
+    logLosses: {
+      logs: count,
+      ...(deletedAgeMs !== undefined && { deletedAgeMs }),
+      ...(largest && { largest: [...largest] }),
+    },
+  };
+}

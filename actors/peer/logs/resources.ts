@@ -1,0 +1,145 @@
+// The search in the logs of all peers, as an API resource: JSON documents, one a line, of which the last tells who did not answer.
+
+import { Readable } from 'node:stream';
+import { failed, ok, SkeinError } from '../../../runtime/index.ts';
+import type { Clock, Result } from '../../../runtime/index.ts';
+import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
+import { tenantOf } from '../../api/flow/tenant.ts';
+import { createQuerySlots } from '../../api/query-slots.ts';
+import type { LogQuestion } from '../../node/logs/peer-query.ts';
+import { readLogQuery } from '../../node/logs/log-query.ts';
+import type { LogQuery } from '../../node/logs/log-query.ts';
+import type { FoundLogs, LogSearch } from '../../node/logs/log-search.ts';
+import type { NodeLine } from '../../node/logs/merged-results.ts';
+import type { Deed } from '../../objects/store/write-origin.ts';
+import type { ObjectView } from '../../objects/objects.ts';
+import { timeText } from '../resources/extra-replies.ts';
+
+/** A question names each namespace that may be read, if these are not all. */
+const NAMESPACES_LIMIT = 1_000;
+/** A search holds its slot until its lines, up to 8 MiB, are sent. */
+const SLOTS = { what: 'log searches', slots: 6, slotsPerUser: 2 };
+const SEND_TIMEOUT_MS = 120_000;
+
+export interface LogsParts {
+  readonly view: Pick<ObjectView, 'list' | 'getByUid'>;
+  readonly logSearch: Pick<LogSearch, 'search' | 'hasCopiesOf'>;
+  readonly clock: Pick<Clock, 'wallMs' | 'setTimer'>;
+}
+
+/** Everybody may ask, and gets what the rights on `pods/log` and `events` allow. */
+export const logs = (parts: LogsParts): ExtraResource => ({
+  plural: 'logs',
+  singular: 'log',
+  kind: 'LogLine',
+  verbs: ['list'],
+  // Its answer is no list of objects, which those expect who list everything.
+  isUnlisted: true,
+  handler: searchHandler(parts),
+});
+
+function searchHandler({ view, logSearch, clock }: LogsParts): ExtraResource['handler'] {
+  const takeSlot = createQuerySlots({ ...SLOTS, clock });
+  return async ({ query, may, user }) => {
+    const read = readLogQuery(query, clock.wallMs());
+    if (!read.ok) return read;
+    const scope = scopeOf(view, read.value, may);
+    if (!scope.ok) return scope;
+    const { question, node } = read.value;
+    const nodes = view.list('Node').map(({ metadata }) => metadata?.name ?? '');
+    const isHere = node === undefined || nodes.includes(node);
+    if (!isHere && !logSearch.hasCopiesOf(node)) {
+      return failed(new SkeinError('not-found', `there is no node "${node}"`));
+    }
+    // Who may read nothing costs the machines nothing, and learns nothing of them.
+    const asked = scope.value.length === 0 ? [] : node === undefined ? nodes : [node];
+    const slot = await takeSlot(tenantOf(user.name));
+    if (!slot.ok) return slot;
+    const found = await logSearch
+      .search({ ...question, scope: scope.value }, asked, node)
+      .catch((error: unknown) => {
+        slot.value();
+        throw error;
+      });
+    const stream = Readable.from(documents(found, question, view));
+    const timer = clock.setTimer(SEND_TIMEOUT_MS, () => stream.destroy());
+    stream.once('close', () => {
+      timer.cancel();
+      slot.value();
+    });
+    return ok({ stream, contentType: 'application/x-ndjson' });
+  };
+}
+
+/** What whoever asks may read of it: everything, or certain namespaces, or single pods in them. */
+function scopeOf(
+  view: LogsParts['view'],
+  { question }: LogQuery,
+  may: ExtraRequest['may'],
+): Result<LogQuestion['scope']> {
+  const { what, namespace: wanted, pod } = question;
+  const deed = (namespace: string, name = ''): Deed =>
+    what === 'events'
+      ? { verb: 'list', group: '', resource: 'events', subresource: '', namespace, name }
+      : { verb: 'get', group: '', resource: 'pods', subresource: 'log', namespace, name };
+  if (may(deed(''))) return ok('all');
+  const namespaces = view
+    .list('Namespace')
+    .filter(({ metadata }) => wanted === undefined || metadata?.name === wanted);
+  const scope = namespaces.flatMap(({ metadata }) => {
+    const { name = '', uid = '' } = metadata ?? {};
+    if (may(deed(name))) return [{ uid }];
+    // A rule for names counts for those that are asked for.
+    const pods = what === 'logs' && pod !== undefined && may(deed(name, pod)) ? [pod] : [];
+    return pods.length === 0 ? [] : [{ uid, pods }];
+  });
+  if (scope.length > NAMESPACES_LIMIT) {
+    const why = `you may read ${scope.length} namespaces, but not all: name one with namespace=NAME`;
+    return failed(new SkeinError('invalid', why));
+  }
+  if (scope.length === 0 && wanted !== undefined) {
+    const right = what === 'events' ? 'list events' : 'get pods/log';
+    return failed(new SkeinError('forbidden', `you may not ${right} in namespace "${wanted}"`));
+  }
+  return ok(scope);
+}
+
+function* documents(
+  { lines, isCut, silent, late, copies }: FoundLogs,
+  { what }: LogQuery['question'],
+  view: LogsParts['view'],
+): Generator<string> {
+  const gone = new Map<string, boolean>();
+  const isGone = ({ podUid }: NodeLine): boolean => {
+    if (what === 'events') return false;
+    const known = gone.get(podUid) ?? view.getByUid('Pod', podUid) === undefined;
+    gone.set(podUid, known);
+    return known;
+  };
+  for (const line of lines) {
+    const { time, namespace, pod, container, node, text, bytes } = line;
+    yield `${JSON.stringify({
+      time,
+      namespace,
+      pod,
+      container,
+      node,
+      text,
+      bytes,
+      gone: isGone(line) || undefined,
+      context: line.isContext,
+      gap: line.isGap,
+    })}\n`;
+  }
+  const end = {
+    end: true,
+    silent,
+    late: late.map(({ node, searchedToMs }) => ({ node, since: timeText(searchedToMs) })),
+    copies:
+      copies.length === 0
+        ? undefined
+        : copies.map(({ node, from, untilMs }) => ({ node, from, until: timeText(untilMs) })),
+    until: isCut ? lines[0]?.time : undefined,
+  };
+  yield `${JSON.stringify(end)}\n`;
+}

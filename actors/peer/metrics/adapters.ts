@@ -1,0 +1,40 @@
+// How many metrics this machine keeps, and where.
+
+import { rmSync, statfsSync } from 'node:fs';
+import { nodeDisk } from '../../../consensus/index.ts';
+import { scrapeByHttp } from '../../node/metrics/scrape/http-scrape.ts';
+import {
+  measureClaims,
+  measureMachine,
+} from '../../node/metrics/telemetry/exporters/measure-machine.ts';
+import type { MetricsPorts } from '../peer-ports.ts';
+import type { HostOptions } from '../host/host-options.ts';
+
+/** A part of the file system, within limits that suit small and large disks. */
+const SHARE = 0.02;
+const LEAST_BYTES = 64 * 1024 ** 2;
+const DEFAULT_LIMIT_BYTES = 1.5 * 1024 ** 3;
+
+/** Undefined where none are kept. Those that were kept before go then. */
+export function hostMetrics(
+  directory: string,
+  { dataDirectory, metricsBudgetBytes }: HostOptions,
+): MetricsPorts | undefined {
+  if (metricsBudgetBytes === 0) {
+    rmSync(directory, { recursive: true, force: true });
+    return undefined;
+  }
+  return {
+    disk: nodeDisk(),
+    directory,
+    budgetBytes: metricsBudgetBytes ?? usualBudget(dataDirectory),
+    scrape: scrapeByHttp,
+    measureMachine,
+    measureClaims,
+  };
+}
+
+function usualBudget(directory: string): number {
+  const { blocks, bsize } = statfsSync(directory);
+  return Math.min(DEFAULT_LIMIT_BYTES, Math.max(LEAST_BYTES, blocks * bsize * SHARE));
+}

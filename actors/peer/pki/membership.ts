@@ -1,0 +1,238 @@
+// Gets a peer's membership: from its disk, by joining with a token, or by founding a cluster.
+
+import { NEWEST_LEVEL } from '../../../consensus/index.ts';
+import {
+  askMembership,
+  authorityHash,
+  joinCluster,
+  parseToken,
+  sha256,
+} from '../../../mesh/index.ts';
+import type { Identity } from '../../../mesh/index.ts';
+import { failed, ok, SkeinError } from '../../../runtime/index.ts';
+import type { Clock, Logger, Random, Result } from '../../../runtime/index.ts';
+import { chooseRanges } from '../../objects/routing/range-choice.ts';
+import type { UsedNetwork } from '../../objects/routing/range-choice.ts';
+import { base64 } from '../../zone/pki/base64.ts';
+import { readCredentials, writeCredentials } from '../../zone/pki/file-credentials.ts';
+import type { Credentials } from '../../zone/pki/file-credentials.ts';
+import { foundCluster } from '../../zone/pki/bootstrap.ts';
+import type { Issuer } from '../../zone/pki/certificate-issuer.ts';
+import { createRequest } from '../../zone/pki/x509-authority.ts';
+import { hostLabel } from '../host/host-machine.ts';
+import type { HostOptions } from '../host/host-options.ts';
+import { assertRestored, restoreZone } from '../backup/restore.ts';
+import { triedWhileBusy } from './join-retries.ts';
+
+/** The zone of a new cluster, if none is given. */
+const firstZone = 'default';
+
+export interface MembershipWish {
+  readonly path: string;
+  readonly identity: Identity;
+  /** Default: the previous name, or the host's name. */
+  readonly name: string | undefined;
+  readonly zone: string | undefined;
+  readonly isWitness: boolean;
+  readonly addresses: readonly string[];
+  readonly join: HostOptions['join'];
+  readonly restore: HostOptions['restore'];
+  /** The ranges of a new zone. */
+  readonly ranges: HostOptions['ranges'];
+  readonly networksInUse: () => Promise<readonly UsedNetwork[]>;
+  /** Where the zone's log is. */
+  readonly logDirectory: string;
+  readonly issuer: Issuer;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Logger;
+}
+
+/** The credentials are on disk when they are returned. Rejects as joinCluster and readCredentials do. */
+export async function findMembership(wish: MembershipWish): Promise<Credentials> {
+  const existing = await readCredentials(wish.path);
+  const isNew = wish.join === undefined && wish.restore === undefined;
+  if (existing === undefined && wish.ranges !== undefined && !isNew) {
+    throw new SkeinError(
+      'invalid',
+      'this zone has its ranges already: leave out --service-range, --pod-range and --ip-families, which are for a new one',
+    );
+  }
+  if (wish.restore !== undefined) {
+    if (existing === undefined) return restoreZone(wish, wish.restore);
+    await assertRestored(existing, wish.restore.file);
+  }
+  if (existing !== undefined) return comeBack(checked(existing, wish), wish);
+  if (wish.isWitness && wish.join === undefined) {
+    throw new SkeinError(
+      'invalid',
+      'a witness cannot be the first peer of a zone: start a peer without --witness elsewhere, then join it with --join ADDRESS and a token',
+    );
+  }
+  const credentials =
+    wish.join === undefined
+      ? await foundCluster(
+          { ...wish, name: wish.name ?? hostLabel(), zone: wish.zone ?? firstZone },
+          chooseRanges(wish.ranges ?? {}, await wish.networksInUse(), wish.random),
+          wish.issuer,
+          wish.clock,
+          wish.random,
+        )
+      : valueOf(await joinBy(wish, wish.join, undefined));
+  await writeCredentials(wish.path, credentials);
+  return credentials;
+}
+
+/** A member keeps its zone and its role. Different values on the command line are a mistake, and are refused. */
+function checked(existing: Credentials, wish: MembershipWish): Credentials {
+  if (wish.zone !== undefined && wish.zone !== existing.zone) {
+    throw new SkeinError(
+      'conflict',
+      `this data directory belongs to a peer of zone ${existing.zone}, not ${wish.zone}; leave out --zone, or choose another directory with --data DIR`,
+    );
+  }
+  if (wish.isWitness && existing.isWitness !== true) {
+    throw new SkeinError(
+      'conflict',
+      `this data directory belongs to ${existing.name}, a full peer, which cannot become a witness; leave out --witness, or join anew with another directory, --data DIR`,
+    );
+  }
+  return existing;
+}
+
+/**
+ * A member starts with the credentials that it has. Even if its certificate has expired, a zone that knows it admits
+ * it.
+ * With an address and a token, it first asks there whether it is still a member. If not, it joins again with the same
+ * key, name and log. The zone makes it discard the log if that is no longer valid.
+ */
+async function comeBack(existing: Credentials, wish: MembershipWish): Promise<Credentials> {
+  const { cluster, name, ended } = existing;
+  if (wish.join === undefined) {
+    if (ended !== undefined) throw new SkeinError('forbidden', ended);
+    return existing;
+  }
+  const { address, token } = wish.join;
+  const reason = ended ?? (await whyOver(existing, wish, address));
+  if (reason === undefined || (token === undefined && ended === undefined)) {
+    const sentence = 'this peer is a member already: it looks for the others at the address';
+    wish.log.info(sentence, { cluster, name, address });
+    return existing;
+  }
+  const joined = await joinBy(wish, wish.join, existing);
+  if (joined.ok) {
+    await writeCredentials(wish.path, joined.value);
+    wish.log.warn('this peer has joined its cluster again, and keeps its key and its log', {
+      cluster,
+      name: joined.value.name,
+      why: reason,
+    });
+    return joined.value;
+  }
+  const { code, message } = joined.error;
+  if (ended === undefined && mayPass.includes(code)) {
+    wish.log.warn('this peer could not join again, and starts as it is', { why: message });
+    return existing;
+  }
+  throw new SkeinError(
+    code,
+    `this peer cannot go on as a member of ${cluster} (${reason}), nor join it again: ${message}`,
+  );
+}
+
+/** Errors that may pass by themselves. The zone may still know this peer then. */
+const mayPass: readonly string[] = ['unavailable', 'timeout', 'overloaded'];
+
+/** Why the membership is over. Undefined if the peer at the address admits this one or does not answer. */
+async function whyOver(
+  existing: Credentials,
+  wish: MembershipWish,
+  address: string,
+): Promise<string | undefined> {
+  const asked = await askMembership({
+    address,
+    identity: wish.identity,
+    credentials: {
+      cluster: existing.cluster,
+      authorityKey: Buffer.from(existing.membershipKey, 'base64'),
+      certificate: Buffer.from(existing.membership, 'base64'),
+    },
+    wallMs: wish.clock.wallMs(),
+  });
+  if (!asked.ok) {
+    wish.log.info('nobody there says whether this peer is still a member', { address });
+    return undefined;
+  }
+  const verdict = asked.value;
+  if (verdict === 'admitted' || !refusals.includes(verdict.code)) return undefined;
+  return verdict.message;
+}
+
+/** The error codes with which member-judgement.ts refuses a peer. */
+const refusals: readonly string[] = ['forbidden', 'unauthorized', 'unavailable'];
+
+function valueOf<T>(result: Result<T>): T {
+  if (!result.ok) throw result.error;
+  return result.value;
+}
+
+/**
+ * `before` are the previous credentials of this directory. With them, the peer can only join the same cluster, and
+ * keeps its name by default.
+ */
+async function joinBy(
+  wish: MembershipWish,
+  { address, token }: NonNullable<HostOptions['join']>,
+  before: Credentials | undefined,
+): Promise<Result<Credentials>> {
+  if (token === undefined) {
+    const sentence = `joining ${address} needs a token: skein token create at a member prints one`;
+    return failed(new SkeinError('invalid', sentence));
+  }
+  const parsed = parseToken(token);
+  if (!parsed.ok) return parsed;
+  const name = wish.name ?? before?.name ?? hostLabel();
+  const isWitness = wish.isWitness || before?.isWitness === true;
+  const { request, key } = await createRequest(name);
+  const ask = (): ReturnType<typeof joinCluster> =>
+    joinCluster({
+      address,
+      token: parsed.value,
+      identity: wish.identity,
+      name,
+      zone: wish.zone ?? before?.zone ?? '',
+      addresses: wish.addresses,
+      servingRequest: request,
+      level: NEWEST_LEVEL,
+      ...(before !== undefined && { cluster: before.cluster }),
+      wallMs: wish.clock.wallMs(),
+    });
+  const joined = await triedWhileBusy(ask, wish);
+  if (!joined.ok) return joined;
+  const { grant, authority, acceptor } = joined.value;
+  const others = grant.peers.filter(({ peer }) => peer !== acceptor.peer);
+  return ok({
+    version: 1,
+    cluster: grant.cluster,
+    zone: grant.zone,
+    name,
+    membership: base64(grant.membership),
+    membershipKey: base64(authority.membershipKey),
+    apiKey: base64(authority.apiKey),
+    apiAuthority: grant.apiAuthority,
+    servingCertificate: grant.servingCertificate,
+    servingKey: key,
+    ...(isWitness && { isWitness: true }),
+    introductions: [acceptor, ...others].map(({ peer, addresses }) => ({
+      peer,
+      addresses: [...addresses],
+    })),
+  });
+}
+
+/** The hash of the cluster's keys, which its join tokens contain. */
+export const pinOf = ({ membershipKey, apiKey }: Credentials): Uint8Array =>
+  authorityHash(
+    { membershipKey: Buffer.from(membershipKey, 'base64'), apiKey: Buffer.from(apiKey, 'base64') },
+    sha256,
+  );

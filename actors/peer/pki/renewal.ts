@@ -1,0 +1,138 @@
+// Renews a running peer's membership, its API certificate, and the certificate in its administrator's kubeconfig.
+
+import { readCertificate, verifyEd25519 } from '../../../mesh/index.ts';
+import type { Identity } from '../../../mesh/index.ts';
+import { failed, ok, SkeinError } from '../../../runtime/index.ts';
+import type { Clock, Logger, Random, Result } from '../../../runtime/index.ts';
+import type { Admission } from '../../zone/pki/joining.ts';
+import { base64 } from '../../zone/pki/base64.ts';
+import type { KeptCredentials } from '../../zone/pki/file-credentials.ts';
+import { adminPeriod, renewAdminKubeconfig } from '../../zone/pki/file-kubeconfig.ts';
+import type { KubeconfigPlace } from '../../zone/pki/file-kubeconfig.ts';
+import type { MemberRights } from '../../zone/pki/records.ts';
+import { keepRenewed } from '../../zone/pki/certificate-renewal.ts';
+import type { Renewable, Renewing } from '../../zone/pki/certificate-renewal.ts';
+import { signersOf } from '../../zone/pki/rotation/rotation.ts';
+import type { TrustedCluster } from '../../zone/pki/rotation/rotation-requests.ts';
+import {
+  apiKeyOf,
+  createRequest,
+  isForHost,
+  isSignedBy,
+  LONG_EXPIRED,
+  periodOf,
+} from '../../zone/pki/x509-authority.ts';
+
+export interface RenewalParts {
+  readonly identity: Identity;
+  readonly kept: KeptCredentials;
+  readonly admission: Pick<Admission, 'renew' | 'signClient'>;
+  /** The authorities that sign now. */
+  readonly cluster: () => TrustedCluster;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Logger;
+}
+
+/** Renews the membership certificate. The next handshake uses the new one. */
+export const keepMembership = (parts: RenewalParts): Renewing =>
+  keepRenewed(membershipOf(parts), parts);
+
+/** Renews the certificate of the API for these hosts, and calls `replace` so that new connections get the new one. */
+export const keepServing = (
+  parts: RenewalParts,
+  hosts: () => readonly string[],
+  replace: () => void,
+): Renewing => keepRenewed(servingOf(parts, hosts, replace), parts);
+
+/** Renews the administrator's certificate. */
+export const keepAdministrator = (
+  parts: RenewalParts,
+  place: () => KubeconfigPlace,
+  rights: () => MemberRights,
+): Renewing =>
+  keepRenewed(
+    {
+      what: 'certificate of the administrator',
+      period: () => adminPeriod(place(), rights(), signersOf(parts.cluster()).users.apiAuthority),
+      renew: () => renewAdminKubeconfig(place(), parts.admission),
+    },
+    parts,
+  );
+
+function membershipOf({ identity, kept, admission, clock, cluster }: RenewalParts): Renewable {
+  return {
+    what: 'membership',
+    period: () => {
+      const { membership, membershipKey, apiAuthority } = kept.current();
+      const signer = cluster();
+      const isOfNow =
+        membershipKey === signer.membershipKey && apiAuthority === signer.apiAuthority;
+      if (!isOfNow) return LONG_EXPIRED;
+      const key = Buffer.from(membershipKey, 'base64');
+      const claims = readCertificate(Buffer.from(membership, 'base64'), key, verifyEd25519);
+      if (!claims.ok) throw claims.error;
+      // It holds as well where the clock is behind that of whoever signed it.
+      const notBeforeMs = Math.min(claims.value.notBefore, clock.wallMs());
+      return { notBeforeMs, notAfterMs: claims.value.notAfter };
+    },
+    renew: async () => {
+      const renewed = await admission.renew({ peer: identity.peer });
+      if (!renewed.ok) return renewed;
+      const { membershipKey, apiAuthority } = cluster();
+      const key = Buffer.from(membershipKey, 'base64');
+      const read = readCertificate(renewed.value.membership, key, verifyEd25519);
+      if (!read.ok) return read;
+      const membership = base64(renewed.value.membership);
+      const apiKey = base64(apiKeyOf(apiAuthority));
+      // Together, since who joins here checks one by the others.
+      const known = { membership, membershipKey, apiAuthority, apiKey };
+      await kept.change((credentials) => ({ ...credentials, ...known }));
+      return ok(undefined);
+    },
+  };
+}
+
+function servingOf(
+  { identity, kept, admission, cluster }: RenewalParts,
+  hosts: () => readonly string[],
+  replace: () => void,
+): Renewable {
+  // After a change of address or zone, the certificate is for the old hosts. So it is renewed at once, but only once.
+  let askedFor = '';
+  const hasMoved = (): boolean =>
+    hosts().join() !== askedFor &&
+    !hosts().every((host) => isForHost(kept.current().servingCertificate, host));
+  const renew = async (): Promise<Result<void>> => {
+    const { request, key } = await createRequest(kept.current().name);
+    const wanted = hosts();
+    const serving = { request, addresses: wanted.map(portless) };
+    const renewed = await admission.renew({ peer: identity.peer, serving });
+    if (!renewed.ok) return renewed;
+    const { servingCertificate } = renewed.value;
+    if (servingCertificate === undefined) {
+      return failed(new SkeinError('unsupported', 'the authority signs no serving certificates'));
+    }
+    await kept.change((credentials) => ({ ...credentials, servingCertificate, servingKey: key }));
+    replace();
+    askedFor = wanted.join();
+    return ok(undefined);
+  };
+  return {
+    what: 'certificate of the API',
+    period: () => {
+      const { servingCertificate } = kept.current();
+      if (!isSignedBy(servingCertificate, signersOf(cluster()).apis.apiAuthority)) {
+        return LONG_EXPIRED;
+      }
+      const { notBeforeMs, notAfterMs } = periodOf(servingCertificate);
+      if (!hasMoved()) return { notBeforeMs, notAfterMs };
+      // Reports a period that is already over, so that the renewal starts at once.
+      return { notBeforeMs: 2 * notBeforeMs - notAfterMs, notAfterMs: notBeforeMs };
+    },
+    renew,
+  };
+}
+
+/** The authority expects addresses with a port, but certificates contain only hosts. */
+const portless = (host: string): string => (host.includes(':') ? `[${host}]:0` : `${host}:0`);

@@ -1,0 +1,42 @@
+// The change of the cluster's authority as an API resource: begun, finished, and how far it is.
+
+import type { Result } from '../../../runtime/index.ts';
+import type { ExtraResource } from '../../api/extra-resources.ts';
+import type { Behalf } from '../../objects/store/write-origin.ts';
+import type { RotationStatus } from '../../zone/pki/rotation/rotation-requests.ts';
+import { apiVersion, refuse, reply } from '../resources/extra-replies.ts';
+
+export interface RotationPorts {
+  readonly rotation: () => RotationStatus;
+  /** Errors: unsupported, conflict, unavailable. */
+  readonly wishRotation: (wish: 'begin' | 'finish', behalf: Behalf) => Promise<Result<void>>;
+}
+
+/** There is one at a time, and any name is accepted. */
+export function authorityRotations(ports: RotationPorts): ExtraResource {
+  const answer = (name: string) =>
+    reply({
+      kind: 'AuthorityRotation',
+      apiVersion,
+      metadata: { name },
+      status: { ...ports.rotation(), step: ports.rotation().step ?? 'none' },
+    });
+  return {
+    plural: 'authorityrotations',
+    singular: 'authorityrotation',
+    kind: 'AuthorityRotation',
+    verbs: ['get', 'create'],
+    handler: async ({ verb, name, body, behalf }) => {
+      if (verb === 'get') return answer(name);
+      const { finish = false } = (body['spec'] ?? {}) as { readonly finish?: unknown };
+      if (typeof finish !== 'boolean') {
+        return refuse(
+          'invalid',
+          `spec.finish must be true or false, not ${JSON.stringify(finish)}`,
+        );
+      }
+      const wished = await ports.wishRotation(finish ? 'finish' : 'begin', behalf);
+      return wished.ok ? answer('current') : wished;
+    },
+  };
+}

@@ -1,0 +1,35 @@
+// Asks this peer's own API whether the owner of a bearer token may have tokens made for a ServiceAccount.
+
+import { PRIVATE_CLAIMS } from '../../objects/pki/account-claims.ts';
+import type { AccountClaims } from '../../objects/pki/account-claims.ts';
+import type { Gateway } from '../../api/api-server.ts';
+
+/** A peer that only knows its users by their word shows the token of the user who asked it. */
+export async function mayMakeTokens(
+  gateway: Gateway,
+  proof: string,
+  claims: AccountClaims,
+): Promise<boolean> {
+  const { namespace, serviceaccount } = claims[PRIVATE_CLAIMS];
+  const resourceAttributes = {
+    verb: 'create',
+    resource: 'serviceaccounts',
+    subresource: 'token',
+    namespace,
+    name: serviceaccount.name,
+  };
+  const review = {
+    kind: 'SelfSubjectAccessReview',
+    apiVersion: 'authorization.k8s.io/v1',
+    spec: { resourceAttributes },
+  };
+  const answer = await gateway.handle({
+    method: 'POST',
+    path: '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews',
+    query: new URLSearchParams(),
+    headers: { 'content-type': 'application/json', authorization: `Bearer ${proof}` },
+    body: Buffer.from(JSON.stringify(review)),
+  });
+  const said = answer.type === 'json' ? (answer.body as { status?: { allowed?: unknown } }) : {};
+  return said.status?.allowed === true;
+}

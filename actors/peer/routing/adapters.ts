@@ -1,0 +1,47 @@
+// What a machine with a container engine has for the network of pods.
+
+import { sealingKeyFrom, sha256 } from '../../../mesh/index.ts';
+import type { Identity } from '../../../mesh/index.ts';
+import { createEngineNetwork } from '../../node/containers/cri/engine-network.ts';
+import { REMOVE_ALL } from '../../node/routing/pod-network/leftover-entries.ts';
+import {
+  engineConfiguration,
+  NETWORK_NAME,
+} from '../../node/routing/pod-network/cni-configuration.ts';
+import { createShellNetworkLinks } from '../../node/routing/pod-network/shell-network-links.ts';
+import { openUdpFrameSocket } from '../../node/routing/pod-network/udp-frame-socket.ts';
+import { openUdpWayProbes } from '../../node/routing/pod-network/udp-path-probes.ts';
+import type { MachinePodNetwork } from '../../node/routing/pod-network/open-pod-network.ts';
+import { RUNTIME_ROOT, runtimePath } from '../host/runtime-directory.ts';
+
+/** `socket` is that of its container engine. */
+export function hostPodNetwork(socket: string, identity: Identity): MachinePodNetwork {
+  const engine = createEngineNetwork(socket);
+  const links = createShellNetworkLinks(['sh']);
+  // Gone when the machine restarts, as the pods are that had the addresses.
+  const addresses = runtimePath(identity.peer, 'addresses');
+  return {
+    links,
+    openFrames: openUdpFrameSocket,
+    openProbes: openUdpWayProbes,
+    isEngineFree: engine.isFree,
+    hasEngineNetwork: engine.isReady,
+    configureEngine: async (ranges) => {
+      const reserved = await engine.reserveAddresses(`${addresses}/${NETWORK_NAME}`);
+      return reserved.ok ? engine.configure(engineConfiguration(ranges, addresses)) : reserved;
+    },
+    wireKeys: wireKeysOf(identity),
+    remove: async () => {
+      await links.run([...REMOVE_ALL, `rm -rf ${RUNTIME_ROOT}/${identity.peer}`]);
+      await engine.remove();
+    },
+  };
+}
+
+/** Follows from the identity, so that a restart of the peer interrupts nothing. */
+function wireKeysOf({ signing }: Identity): MachinePodNetwork['wireKeys'] {
+  const secret = sha256(Buffer.concat([signing.seed, Buffer.from('skein pod network')]));
+  const { privateKey, publicKey } = sealingKeyFrom(secret);
+  const textOf = (key: Uint8Array): string => Buffer.from(key).toString('base64');
+  return { secret: textOf(privateKey), public: textOf(publicKey) };
+}

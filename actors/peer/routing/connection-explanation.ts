@@ -1,0 +1,114 @@
+// Why a pod accepts connections of another, or does not: which network policies have a part in it.
+
+import type { ExtraRequest } from '../../api/extra-resources.ts';
+import { lastingContainers } from '../../kinds/pod/lasting-containers.ts';
+import type { Stored } from '../../kinds/kinds.ts';
+import { formatAddress } from '../../values/cidr.ts';
+import type { ObjectView } from '../../objects/objects.ts';
+import {
+  addressesOfPod,
+  partyOfPod,
+  plainAddress,
+} from '../../node/routing/policies/policies-in-view.ts';
+import { partyAt, refusalIn } from '../../node/routing/policies/policy-evaluator.ts';
+import type { Party, Refusal } from '../../node/routing/policies/verdict.ts';
+
+const PROTOCOLS = ['TCP', 'UDP', 'SCTP'];
+
+interface Refused {
+  readonly code: 'forbidden' | 'invalid' | 'not-found';
+  readonly why: string;
+}
+
+interface Door {
+  readonly port: number;
+  readonly protocol: string;
+}
+
+interface Caller extends Party {
+  /** For people. */
+  readonly called: string;
+}
+
+/** One line for each port. `from` is NAMESPACE/POD, POD or an address; `port` is NUMBER or NUMBER/PROTOCOL. */
+export function explainConnection(
+  view: ObjectView,
+  pod: Stored<'Pod'>,
+  { from, port }: { readonly from: string; readonly port: string | null },
+  may: ExtraRequest['may'],
+): { readonly text: string } | Refused {
+  const { name = '', namespace = '' } = pod.metadata ?? {};
+  const caller = callerNamed(view, namespace, from, may);
+  if ('code' in caller) return caller;
+  const doors = port === null ? declaredDoors(pod) : doorNamed(port);
+  if (doors.length === 0) {
+    const why =
+      port === null
+        ? `pod ${name} declares no port: name one with --port`
+        : `"${port}" is no port: say 80 or 53/UDP`;
+    return { code: 'invalid', why };
+  }
+  const target = `pod ${namespace}/${name}`;
+  const to = partyOfPod(view, pod);
+  const lines = doors.map((door) => {
+    const refusal = refusalIn(view, { from: caller, to, ...door });
+    const at = `${door.port}/${door.protocol}`;
+    if (refusal === undefined) {
+      return `Network policies let ${caller.called} connect to ${target} at ${at}.`;
+    }
+    return `${refusalText(refusal, caller.called, target, at)}.`;
+  });
+  return { text: lines.join('\n') };
+}
+
+function refusalText(
+  { direction, policies }: Refusal,
+  caller: string,
+  target: string,
+  at: string,
+): string {
+  const names = policies.join(', ');
+  return direction === 'out'
+    ? `${caller} may not connect to ${target} at ${at}, by ${names}`
+    : `${target} accepts nothing from ${caller} at ${at}, by ${names}`;
+}
+
+function callerNamed(
+  view: ObjectView,
+  home: string,
+  from: string,
+  may: ExtraRequest['may'],
+): Caller | Refused {
+  const address = plainAddress(from);
+  const at = address && podsAt(view, formatAddress(address));
+  // Each machine may have a pod with this address, where engines have networks of their own.
+  if (at !== undefined && at.length !== 1) return { called: from, ...partyAt(view, from) };
+  const called = at?.[0] ?? from.replace(/^pods?\//, '');
+  const [name = '', namespace = home] = called.split('/').toReversed();
+  const deed = { group: '', resource: 'pods', subresource: '', name, verb: 'get', namespace };
+  if (!may(deed)) {
+    return { code: 'forbidden', why: `you may not see pods in namespace ${namespace}` };
+  }
+  const pod = view.get('Pod', namespace, name);
+  if (pod !== undefined) return { called: `pod ${namespace}/${name}`, ...partyOfPod(view, pod) };
+  const why = `there is no pod "${name}" in namespace ${namespace}: say POD, NAMESPACE/POD or an address`;
+  return { code: 'not-found', why };
+}
+
+/** NAMESPACE/POD of those that have this address for themselves. */
+const podsAt = (view: ObjectView, address: string): readonly string[] =>
+  view
+    .list('Pod')
+    .filter((pod) => pod.spec?.hostNetwork !== true && addressesOfPod(pod).includes(address))
+    .map(({ metadata }) => `${metadata?.namespace}/${metadata?.name}`);
+
+const declaredDoors = ({ spec }: Stored<'Pod'>): readonly Door[] =>
+  lastingContainers(spec).flatMap(({ ports = [] }) =>
+    ports.map(({ containerPort: port, protocol = 'TCP' }) => ({ port, protocol })),
+  );
+
+function doorNamed(text: string): readonly Door[] {
+  const [number = '', protocol = 'TCP'] = text.toUpperCase().split('/');
+  const port = /^\d{1,5}$/.test(number) ? Number(number) : 0;
+  return port > 0 && port < 65_536 && PROTOCOLS.includes(protocol) ? [{ port, protocol }] : [];
+}

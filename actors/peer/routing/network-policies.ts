@@ -1,0 +1,106 @@
+// Makes the kernel of this machine obey network policies, where it takes this peer's rules.
+
+import { failed, ok, SkeinError, untraced } from '../../../runtime/index.ts';
+import type { ActorRef, Result } from '../../../runtime/index.ts';
+import { createAnnouncingDriver } from '../../node/containers/driver/announcing-driver.ts';
+import type { ContainerDriver } from '../../node/containers/driver/container-driver.ts';
+import { createPolicyMemory, policiesActor } from '../../node/routing/policies/policies-actor.ts';
+import { policyBudget } from '../../node/routing/policies/policy-budget.ts';
+import { FRONTS, NAMES } from '../../node/routing/policies/base-rules.ts';
+import { familyOf } from '../../node/routing/services/frontends.ts';
+import { createPodWayBoard } from '../../node/routing/pod-network/pod-paths.ts';
+import { dnsAddressOf, networkOf } from '../../objects/routing/zone-network.ts';
+import type { TrafficPolicy } from '../../node/routing/policies/traffic-policy.ts';
+import { writeEvent } from '../../objects/event-recording.ts';
+import type { Objects } from '../../objects/objects.ts';
+import type { OpenedParts, Work } from '../peer-parts.ts';
+import type { PeerPorts } from '../peer-ports.ts';
+import { supervision } from '../supervision.ts';
+
+/** A pod whose rules are not there by then is told so, and tried again. */
+const RULES_LIMIT_MS = 20_000;
+/** The most policies that get an Event at a time. */
+const REPORTED_LIMIT = 20;
+
+/**
+ * The driver whose pods have their rules before they have containers. `node` is the name of this peer's Node. `listed`
+ * hears when the container engine has told which pods it has.
+ */
+export function obeyPolicies(
+  node: string,
+  ports: PeerPorts,
+  { system, store, objects }: OpenedParts,
+  { driver, packets, podNetwork, runningPods }: Work,
+  listed: () => void,
+): ContainerDriver {
+  const { view } = objects;
+  if (packets === undefined) {
+    const started = (uid: string, addresses: readonly string[]): Promise<Result<void>> => {
+      runningPods.started(uid, addresses);
+      return Promise.resolve(ok(undefined));
+    };
+    return createAnnouncingDriver(driver, started, runningPods.ended, listed);
+  }
+  const network = networkOf(store.view);
+  const put = (set: string, key: string): void =>
+    packets.rules.change(familyOf(key), [{ type: 'element', in: set, key }]);
+  // Connections come to cluster addresses where this peer forwards them, and judges them itself.
+  for (const key of network.services) put(FRONTS, key);
+  put(NAMES, dnsAddressOf(network));
+  const ways = podNetwork?.ways ?? createPodWayBoard();
+  const budget = policyBudget(ports.zoneLog.memory?.bytes ?? Infinity);
+  const limits = { budget, processing: ports.processing ?? untraced };
+  const policies = system.spawn(
+    'policies',
+    policiesActor,
+    {
+      view,
+      rules: packets.rules,
+      memory: createPolicyMemory(view, node, runningPods, ways.isDirect, limits),
+      ways,
+      report: (overBudget) => reportOverBudget(overBudget, { node, budget, objects }, ports),
+    },
+    supervision,
+  );
+  const started = async (uid: string, addresses: readonly string[]): Promise<Result<void>> => {
+    if (addresses.length === 0) return ok(undefined);
+    const answer = await system.ask(
+      policies,
+      (replyTo: ActorRef<Result<void>>) => ({ type: 'starts', uid, addresses, replyTo }),
+      RULES_LIMIT_MS,
+    );
+    if (answer.ok) return answer.value;
+    const why = `the kernel has no rules for the pod yet: ${answer.error.message}`;
+    return failed(new SkeinError(answer.error.code, why));
+  };
+  // Some may run that the zone has deleted since, and nobody else knows of them.
+  const tellPods = packets.rules.expect('the pods of this machine');
+  return createAnnouncingDriver(
+    driver,
+    started,
+    (uid) => policies.tell({ type: 'ended', uid }),
+    () => {
+      tellPods();
+      listed();
+    },
+  );
+}
+
+function reportOverBudget(
+  policies: readonly TrafficPolicy[],
+  { node, budget, objects }: { node: string; budget: number; objects: Objects },
+  ports: PeerPorts,
+): void {
+  const message = `the policy isolates its pods on node ${node} and allows nothing, because it does not fit that node's budget of ${budget} nftables entries; use fewer rules or narrower selectors in this namespace`;
+  for (const { name, covers } of policies.slice(0, REPORTED_LIMIT)) {
+    ports.log.warn('a network policy does not fit the budget of this node', {
+      policy: name,
+      budget,
+    });
+    const ownName = name.slice(name.indexOf('/') + 1);
+    const regarding = objects.view.get('NetworkPolicy', covers.namespace ?? '', ownName);
+    if (regarding === undefined) continue;
+    const about = { kind: 'NetworkPolicy', regarding, component: 'policies', host: node } as const;
+    void writeEvent(objects, { ...about, type: 'Warning', reason: 'OverBudget', message }, ports);
+  }
+}

@@ -1,0 +1,62 @@
+// Joins the pods of this peer with those of other machines, where its container engine leaves that to us.
+
+import type { ContainerDriver } from '../../node/containers/driver/container-driver.ts';
+import { createNetworkedDriver } from '../../node/containers/driver/networked-driver.ts';
+import type { MachineSurvey } from '../../node/health/machine-survey.ts';
+import { createNetworkDoor } from '../../node/routing/pod-network/network-gate.ts';
+import type { WorkingPodNetwork } from '../../node/routing/pod-network/open-pod-network.ts';
+import { podNetworkActor } from '../../node/routing/pod-network/pod-network-actor.ts';
+import { createPodNetworkMemory } from '../../node/routing/pod-network/pod-network-state.ts';
+import { createPodWayBoard } from '../../node/routing/pod-network/pod-paths.ts';
+import type { OpenedParts, Work } from '../peer-parts.ts';
+import type { PeerOptions } from '../peer-options.ts';
+import type { PeerPorts } from '../peer-ports.ts';
+import { supervision } from '../supervision.ts';
+
+/** Undefined where pods are processes. */
+export function openPodNetwork({ pods, clock }: PeerPorts): WorkingPodNetwork | undefined {
+  const machine = pods.openNetwork?.();
+  return machine && { ...machine, door: createNetworkDoor(clock), ways: createPodWayBoard() };
+}
+
+/** Pods wait until there is a network for them. */
+export const joinPods = (
+  driver: ContainerDriver,
+  network: WorkingPodNetwork | undefined,
+): ContainerDriver =>
+  network === undefined ? driver : createNetworkedDriver(driver, network.door.pass);
+
+export function spawnPodNetwork(
+  { name: node }: PeerOptions,
+  { system, mesh, store, objects }: OpenedParts,
+  { podNetwork, packets, place }: Work,
+): void {
+  if (podNetwork === undefined) return;
+  const around = {
+    node,
+    address: place.nodeAddress,
+    store,
+    view: objects.view,
+    mesh,
+  };
+  const memory = createPodNetworkMemory();
+  const options = { ...podNetwork, ...around, rules: packets?.rules, memory };
+  system.spawn('pod-network', podNetworkActor, options, supervision);
+}
+
+/** The most machines of which one peer tells. */
+const TOLD_LIMIT = 64;
+
+/** For the doctor: what keeps pods from starting, and machines that are not reached as well as they could be. */
+export async function surveyPodNetwork(
+  network: WorkingPodNetwork | undefined,
+): Promise<Pick<MachineSurvey, 'podNetwork' | 'podWays'>> {
+  if (network === undefined) return {};
+  const podNetwork = network.door.trouble();
+  const reports = await network.ways.examine();
+  const podWays = reports.filter(({ isOpen, link }) => !isOpen || link === 'skein-mesh');
+  return {
+    ...(podNetwork !== undefined && { podNetwork }),
+    ...(podWays.length > 0 && { podWays: podWays.slice(0, TOLD_LIMIT) }),
+  };
+}

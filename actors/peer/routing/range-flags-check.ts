@@ -1,0 +1,24 @@
+// Says so when a member is started with flags for other ranges than its zone has.
+
+import type { StoreView } from '../../../consensus/index.ts';
+import type { RangeWish } from '../../objects/routing/range-choice.ts';
+import { familyOf } from '../../objects/routing/range-rules.ts';
+import { networkOf } from '../../objects/routing/zone-network.ts';
+import type { HostOptions } from '../host/host-options.ts';
+
+/** A service is started with the same flags each time, so those that the zone was founded with are no mistake. */
+export function warnOfOtherRanges(
+  { ranges: wish, log }: Pick<HostOptions, 'ranges' | 'log'>,
+  records: Pick<StoreView, 'get'>,
+): void {
+  const { services, pods } = networkOf(records);
+  const present = { services, pods, families: services.map(familyOf) };
+  const others = (Object.keys(present) as (keyof RangeWish)[]).filter(
+    (key) => wish?.[key] !== undefined && wish[key].join() !== present[key].join(),
+  );
+  if (others.length === 0) return;
+  log.warn('ranges are chosen when a zone is founded: the flags about them change nothing here', {
+    services: services.join(),
+    pods: pods.join(),
+  });
+}

@@ -1,0 +1,93 @@
+// Starts what leads to Services on this machine, by address and by name.
+
+import { dialDatagrams } from '../../node/containers/streams/dial-datagrams.ts';
+import { dial } from '../../node/containers/streams/local-pod-streams.ts';
+import { addedRangesActor } from '../../node/routing/added-ranges-actor.ts';
+import { createBalancer } from '../../node/routing/balancer.ts';
+import { dnsActor } from '../../node/routing/dns/dns-actor.ts';
+import { nameReliefActor } from '../../node/routing/dns/dns-failover-actor.ts';
+import { createElsewhere } from '../../node/routing/federation/serving-zones.ts';
+import { createForwarder } from '../../node/routing/forwarder.ts';
+import { podRangesOf } from '../../node/routing/pod-network/remote-machines.ts';
+import { tunnelAddress } from '../../node/routing/pod-network/route-plan.ts';
+import { routingActor } from '../../node/routing/routing-actor.ts';
+import { createKernelServices } from '../../node/routing/services/kernel-services.ts';
+import { isLedByOthers } from '../../node/routing/services/proxied-services.ts';
+import { createServiceRanges } from '../../objects/routing/added-ranges.ts';
+import { createPortWatch } from '../../objects/routing/port-watch.ts';
+import { dnsAddressOf, networkOf } from '../../objects/routing/zone-network.ts';
+import { poolActor } from '../../zone/routing/addressing/pool-actor.ts';
+import { rangeOwnerOf } from '../../objects/routing/foreign-addresses.ts';
+import type { PeerOptions } from '../peer-options.ts';
+import type { OpenedParts, Work } from '../peer-parts.ts';
+import type { PeerPorts } from '../peer-ports.ts';
+import { supervision } from '../supervision.ts';
+
+export function spawnRouting(
+  { name: node }: PeerOptions,
+  ports: PeerPorts,
+  { system, mesh, ties, store, objects }: OpenedParts,
+  { place, fronts, packets, podNetwork, hasClusterAddresses, streams, judge }: Work,
+): void {
+  const network = networkOf(store.view);
+  const ranges = createServiceRanges(store.view);
+  const balancer = createBalancer();
+  const elsewhere = createElsewhere(store, ties, ports.clock);
+  const reach = { streams, dial, dialDatagrams, elsewhere, judge };
+  const { listener, datagramListener, ownPorts = [] } = ports.services;
+  system.spawn(
+    'routing',
+    routingActor,
+    {
+      view: objects.view,
+      mesh,
+      listener,
+      ...(datagramListener !== undefined && { datagramListener }),
+      ownPorts: [...ownPorts, network.podPort],
+      isClusterAddress: ranges.has,
+      isInZoneRange: (address) => rangeOwnerOf(address, networkOf(store.view)) !== undefined,
+      forwarder: createForwarder(reach, balancer, ports.clock),
+      balancer,
+      elsewhere,
+      ...place,
+      nodeName: node,
+      hasClusterAddresses,
+      fronts,
+      ...(packets !== undefined && {
+        ports: createPortWatch(store, objects.view, node),
+        kernel: createKernelServices({
+          ...packets,
+          network,
+          isService: ranges.has,
+          isLedByOthers: (address) => isLedByOthers(objects.view, address),
+        }),
+      }),
+      ...(podNetwork !== undefined && { ways: podNetwork.ways }),
+    },
+    supervision,
+  );
+  if (!hasClusterAddresses) return;
+  const { sockets, resolvers, announcer, openServiceRange } = ports.services.clusterNetwork!;
+  const added = {
+    store,
+    open: openServiceRange,
+    rules: packets?.rules,
+    shell: packets?.shell,
+    memory: { opened: new Set<string>(), shown: network.services },
+  };
+  system.spawn('added-ranges', addedRangesActor, added, supervision);
+  const pool = { node, store, view: objects.view, mesh, announcer };
+  system.spawn('pool', poolActor, pool, supervision);
+  const names = { view: objects.view, network, sockets, resolvers };
+  system.spawn('dns', dnsActor, names, supervision);
+  if (packets === undefined || podNetwork === undefined) return;
+  // While a peer is down, the others answer its pods at their addresses in the network of pods.
+  const address = dnsAddressOf(network);
+  const relief = { node, address, ways: podNetwork.ways, rules: packets.rules };
+  system.spawn('name-relief', nameReliefActor, relief, supervision);
+  const reliefAddress = (): string | undefined =>
+    podRangesOf(objects.view.get('Node', '', node), network.pods)
+      .map(tunnelAddress)
+      .find((own) => own.includes(':') === address.includes(':'));
+  system.spawn('dns-for-others', dnsActor, { ...names, reliefAddress }, supervision);
+}

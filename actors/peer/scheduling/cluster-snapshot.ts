@@ -1,0 +1,23 @@
+// The scheduler's view of the zone for a single question, made from this peer's own replica.
+
+import type { Store } from '../../../consensus/index.ts';
+import type { Mesh } from '../../../mesh/index.ts';
+import type { Clock } from '../../../runtime/index.ts';
+import type { Objects } from '../../objects/objects.ts';
+import { createClusterReader } from '../../zone/scheduling/cluster-reader.ts';
+import type { ClusterView } from '../../zone/scheduling/cluster-view.ts';
+import { createCensus } from '../../zone/scheduling/affinity/pod-counts.ts';
+
+export interface PictureParts {
+  readonly objects: Pick<Objects, 'view'>;
+  readonly store: Pick<Store, 'view'>;
+  readonly mesh: Pick<Mesh, 'member' | 'memberNamed'>;
+  readonly clock: Clock;
+}
+
+export function pictureOf({ objects, store, mesh, clock }: PictureParts): ClusterView {
+  const { view } = objects;
+  const census = createCensus(view);
+  const sources = { objects: view, records: store.view, mesh, census, nominated: () => [] };
+  return createClusterReader(sources).read(clock.wallMs());
+}

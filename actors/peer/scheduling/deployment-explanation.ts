@@ -1,0 +1,51 @@
+// Why the pods of a Deployment are where they are, or wait.
+
+import type { Stored } from '../../kinds/kinds.ts';
+import type { ObjectView } from '../../objects/objects.ts';
+import { runtimeHandlerOf } from '../../objects/containers/runtime-handler.ts';
+import { explainShares } from '../../zone/federation/distribution/distribution-explanation.ts';
+import type { ZoneShare } from '../../zone/federation/distribution/distribution-explanation.ts';
+import { isPending, pendingPod } from '../../zone/scheduling/demand.ts';
+import { explainPod } from '../../zone/scheduling/explanation.ts';
+import type { Explanation } from '../../zone/scheduling/explanation.ts';
+import { pictureOf } from './cluster-snapshot.ts';
+import type { PictureParts } from './cluster-snapshot.ts';
+
+export interface DeploymentExplanation extends Explanation {
+  /** Where several zones run it. */
+  readonly zones?: readonly ZoneShare[];
+}
+
+const podsOf = (view: ObjectView, { metadata }: Stored<'Deployment'>): readonly Stored<'Pod'>[] =>
+  view
+    .listOwnedBy('ReplicaSet', metadata?.uid ?? '')
+    .flatMap((set) => view.listOwnedBy('Pod', set.metadata?.uid ?? ''));
+
+/** With what keeps the first of its waiting pods from each node of this zone. */
+export function explainDeployment(
+  parts: PictureParts,
+  namespace: string,
+  name: string,
+): { readonly uids: readonly string[]; readonly explanation: DeploymentExplanation } | undefined {
+  const { view } = parts.objects;
+  const deployment = view.get('Deployment', namespace, name);
+  if (deployment === undefined) return undefined;
+  const { spec, status } = deployment;
+  const waiting = podsOf(view, deployment).filter(isPending);
+  const [first] = waiting;
+  const found =
+    first && explainPod(pictureOf(parts), pendingPod(first, runtimeHandlerOf(first, view)));
+  const shares = explainShares(parts.store.view, deployment);
+  const ready = `${status?.readyReplicas ?? 0} of ${spec?.replicas ?? 1} copies are ready.`;
+  const here =
+    found &&
+    `${waiting.length} wait${waiting.length === 1 ? 's' : ''} for a node${shares ? ' here' : ''}. ${found.summary}`;
+  return {
+    uids: [deployment, ...waiting].map(({ metadata }) => metadata?.uid ?? ''),
+    explanation: {
+      summary: [ready, shares?.summary, here].filter((one) => one !== undefined).join(' '),
+      nodes: found?.nodes ?? [],
+      ...(shares && { zones: shares.zones }),
+    },
+  };
+}

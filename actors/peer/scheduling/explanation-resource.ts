@@ -1,0 +1,148 @@
+// Why something is where it is or waits, as an API resource that every peer answers from its own replica.
+
+import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
+import type { Stored } from '../../kinds/kinds.ts';
+import type { ObjectView } from '../../objects/objects.ts';
+import { runtimeHandlerOf } from '../../objects/containers/runtime-handler.ts';
+import { explainJob } from '../../zone/scheduling/batch/job-explanation.ts';
+import { isPending, pendingPod } from '../../zone/scheduling/demand.ts';
+import type { PendingPod } from '../../zone/scheduling/demand.ts';
+import { explainPod } from '../../zone/scheduling/explanation.ts';
+import type { Explanation } from '../../zone/scheduling/explanation.ts';
+import { pictureOf } from './cluster-snapshot.ts';
+import type { PictureParts } from './cluster-snapshot.ts';
+import { explainConnection } from '../routing/connection-explanation.ts';
+import { explainDeployment } from './deployment-explanation.ts';
+import { apiVersion, refuse, reply } from '../resources/extra-replies.ts';
+
+/** Undefined when there is no such object. */
+type Explainer = (
+  parts: PictureParts,
+  namespace: string,
+  name: string,
+  may: ExtraRequest['may'],
+) => { readonly uids: readonly string[]; readonly explanation: Explanation } | undefined;
+
+/** What can be explained, by the plural of its kind. */
+const EXPLAINERS: Readonly<Record<string, Explainer>> = {
+  pods: explainPodNamed,
+  jobs: explainJobNamed,
+  deployments: explainDeployment,
+};
+
+/** The most events in an answer; the newest count. */
+const EVENTS_LIMIT = 50;
+
+/** The name of an explanation is `pods.NAME`. */
+export const explanations = (parts: PictureParts): ExtraResource => ({
+  plural: 'explanations',
+  singular: 'explanation',
+  kind: 'Explanation',
+  namespaced: true,
+  verbs: ['get'],
+  handler: ({ namespace, name, may, query }) => {
+    const dot = name.indexOf('.');
+    const plural = name.slice(0, Math.max(0, dot));
+    if (!Object.hasOwn(EXPLAINERS, plural)) {
+      const kinds = Object.keys(EXPLAINERS).join(', ');
+      return refuse('invalid', `${name} is not KIND.NAME with one of these kinds: ${kinds}`);
+    }
+    const found = EXPLAINERS[plural]!(parts, namespace, name.slice(dot + 1), may);
+    if (found === undefined) {
+      return refuse('not-found', `${plural} "${name.slice(dot + 1)}" not found`);
+    }
+    const from = query.get('from');
+    if (from !== null) {
+      const pod = parts.objects.view.get('Pod', namespace, name.slice(dot + 1));
+      if (plural !== 'pods' || pod === undefined) {
+        return refuse('invalid', `only a pod has connections, and ${name} is none`);
+      }
+      const asked = { from, port: query.get('port') };
+      const said = explainConnection(parts.objects.view, pod, asked, may);
+      if ('code' in said) return refuse(said.code, said.why);
+      const status = { summary: said.text, nodes: [], events: [] };
+      return reply({ kind: 'Explanation', apiVersion, metadata: { name, namespace }, status });
+    }
+    return reply({
+      kind: 'Explanation',
+      apiVersion,
+      metadata: { name, namespace },
+      status: {
+        ...found.explanation,
+        events: eventsAbout(parts.objects.view, namespace, found.uids),
+      },
+    });
+  },
+});
+
+const pendingIn =
+  (view: ObjectView) =>
+  (pod: Stored<'Pod'>): PendingPod =>
+    pendingPod(pod, runtimeHandlerOf(pod, view));
+
+function explainPodNamed(
+  parts: PictureParts,
+  namespace: string,
+  name: string,
+): ReturnType<Explainer> {
+  const { view } = parts.objects;
+  const pod = view.get('Pod', namespace, name);
+  if (pod === undefined) return undefined;
+  const explanation = explainPod(pictureOf(parts), pendingIn(view)(pod));
+  return { uids: [pod.metadata?.uid ?? ''], explanation };
+}
+
+/** With the events of its waiting pods, which tell when it was refused last. */
+function explainJobNamed(
+  parts: PictureParts,
+  namespace: string,
+  name: string,
+  may: ExtraRequest['may'],
+): ReturnType<Explainer> {
+  const { view } = parts.objects;
+  const job = view.get('Job', namespace, name);
+  if (job === undefined) return undefined;
+  const jobs = { group: 'batch', resource: 'jobs', subresource: '', name: '', verb: 'list' };
+  const question = {
+    view: pictureOf(parts),
+    pods: view.list('Pod'),
+    pendingPod: pendingIn(view),
+    maySee: (other: string) => may({ ...jobs, namespace: other }),
+  };
+  const uid = job.metadata?.uid ?? '';
+  const waiting = view.listOwnedBy('Pod', uid).filter(isPending);
+  const uids = [uid, ...waiting.map(({ metadata }) => metadata?.uid ?? '')];
+  return { uids, explanation: explainJob(question, job) };
+}
+
+const lastTime = ({ series, lastTimestamp, eventTime, metadata }: Stored<'Event'>): string =>
+  series?.lastObservedTime ?? lastTimestamp ?? eventTime ?? metadata?.creationTimestamp ?? '';
+
+interface ToldEvent {
+  readonly time: string;
+  readonly type?: string;
+  readonly reason?: string;
+  readonly message?: string;
+  readonly count: number;
+}
+
+/** The oldest first. What was said of several pods in the same words is told once. */
+function eventsAbout(
+  view: ObjectView,
+  namespace: string,
+  uids: readonly string[],
+): readonly ToldEvent[] {
+  const events = view
+    .list('Event', namespace)
+    .filter(({ involvedObject }) => uids.includes(involvedObject?.uid ?? ''))
+    .sort((a, b) => (lastTime(a) < lastTime(b) ? -1 : 1));
+  const told = new Map<string, ToldEvent>();
+  for (const event of events) {
+    const { type, reason, message, series } = event;
+    const text = JSON.stringify([type, reason, message]);
+    const count = (told.get(text)?.count ?? 0) + (series?.count ?? event.count ?? 1);
+    told.delete(text);
+    told.set(text, { time: lastTime(event), type, reason, message, count } as ToldEvent);
+  }
+  return [...told.values()].slice(-EVENTS_LIMIT);
+}

@@ -1,0 +1,81 @@
+// Puts together who brings which volumes to this machine.
+
+import { ok } from '../../../runtime/index.ts';
+import { timestamp } from '../../kinds/meta/meta.ts';
+import type { ContainerDriver } from '../../node/containers/driver/container-driver.ts';
+import { createCsiNode } from '../../node/storage/csi/csi-node.ts';
+import { createCsiVolumes } from '../../node/storage/csi/csi-volumes.ts';
+import type { CsiVolumesOptions } from '../../node/storage/csi/csi-volumes.ts';
+import { createBroughtVolumes } from '../../node/containers/volumes/attached-volumes.ts';
+import type { BroughtVolumes } from '../../node/containers/volumes/attached-volumes.ts';
+import { createIscsiVolumes } from '../../node/storage/iscsi/iscsi-volumes.ts';
+import { createNfsVolumes } from '../../node/storage/nfs/nfs-volumes.ts';
+import { createPodTokens } from '../../node/containers/volumes/pod-tokens.ts';
+import { createVolumeHolding } from '../../node/containers/volumes/volume-holding.ts';
+import type { VolumeBringer } from '../../objects/storage/volume-attacher.ts';
+import type { OpenedParts } from '../peer-parts.ts';
+import type { PeerPorts } from '../peer-ports.ts';
+
+/** Undefined where volumes are only directories of the machine. */
+export function openBroughtVolumes(
+  nodeName: string,
+  ports: PeerPorts,
+  { objects }: OpenedParts,
+  driver: ContainerDriver,
+  others: readonly VolumeBringer[],
+): BroughtVolumes | undefined {
+  const { clock, random, pods } = ports;
+  const {
+    broughtVolumes: records,
+    createVolumeMounts,
+    iscsiDisks: disks,
+    openStorageDrivers,
+  } = pods;
+  if (records === undefined) return undefined;
+  const bringers: VolumeBringer[] = [...others];
+  const holding = createVolumeHolding({ nodeName, objects, clock });
+  const mounts = createVolumeMounts?.(driver);
+  if (mounts !== undefined) bringers.push(createNfsVolumes(mounts));
+  if (mounts !== undefined && disks !== undefined) {
+    bringers.push(createIscsiVolumes({ view: objects.view, disks, mounts, holding }));
+  }
+  const storage = openStorageDrivers?.();
+  if (storage !== undefined) {
+    bringers.push(
+      createCsiVolumes({
+        nodeName,
+        objects,
+        drivers: storage.open(createCsiNode({ nodeName, objects, clock, random })),
+        directories: storage.directories,
+        holding,
+        tokensFor: tokensForDrivers(nodeName, ports, objects),
+      }),
+    );
+  }
+  return createBroughtVolumes(bringers, records);
+}
+
+const SHORTEST_SECONDS = 600;
+const USUAL_SECONDS = 3_600;
+
+/** As the status of a TokenRequest for each audience. They are signed anew each time, so that they last. */
+const tokensForDrivers =
+  (
+    nodeName: string,
+    { api, clock, random }: PeerPorts,
+    { view }: OpenedParts['objects'],
+  ): CsiVolumesOptions['tokensFor'] =>
+  async (pod, wishes) => {
+    const { sign } = api.accountTokens;
+    const told: Record<string, { readonly token: string; readonly expirationTimestamp: string }> =
+      {};
+    for (const { audience, expirationSeconds = USUAL_SECONDS } of wishes) {
+      const seconds = Math.max(expirationSeconds, SHORTEST_SECONDS);
+      const endMs = clock.wallMs() + seconds * 1_000;
+      const tokens = createPodTokens({ sign, objects: view, nodeName, clock, random });
+      const token = await tokens.tokenFor(pod, { audience, seconds });
+      if (!token.ok) return token;
+      told[audience] = { token: token.value, expirationTimestamp: timestamp(endMs) };
+    }
+    return ok(JSON.stringify(told));
+  };

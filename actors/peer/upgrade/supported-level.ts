@@ -1,0 +1,14 @@
+// How a peer tells the others the highest level of a zone that its program speaks.
+//
+// It is a fact in the mesh, named `protocol` since before there were levels. The first release says 2.
+
+import type { NodeFacts } from '../../../mesh/index.ts';
+import { FIRST_LEVEL } from '../../../consensus/index.ts';
+
+const AHEAD = 1;
+
+export const protocolAt = (level: number): number => level + AHEAD;
+
+/** The level that a peer has told; undefined when nothing was heard of it yet. */
+export const spokenLevel = ({ name, protocol }: NodeFacts): number | undefined =>
+  name === undefined ? undefined : Math.max(FIRST_LEVEL, (protocol ?? 0) - AHEAD);

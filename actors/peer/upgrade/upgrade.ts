@@ -1,0 +1,63 @@
+// Decides whether the zone's level may rise: all its peers must speak the new one. Pure.
+//
+//   peers replaced one by one     the zone stays at its level: each peer may go back to its old program
+//   `skein upgrade finish`        one key in the log: from then on what is new is used, and older programs are refused
+
+import { levelKey, NEWEST_LEVEL, raiseLevel } from '../../../consensus/index.ts';
+import type { StoreView, Transaction } from '../../../consensus/index.ts';
+import type { RecordRule } from '../../objects/store/proposed-writes.ts';
+import { peersEnd, peersPrefix } from '../../zone/pki/records.ts';
+
+export interface UpgradingPeer {
+  readonly name: string;
+  readonly version: string | undefined;
+  /** The highest level that it speaks; undefined when it was not heard of yet. */
+  readonly level: number | undefined;
+  readonly isAlive: boolean;
+}
+
+/** Returns what to do before the level can rise to `level`; undefined when nothing is missing. */
+export function missingFor(level: number, peers: readonly UpgradingPeer[]): string | undefined {
+  const names = (chosen: readonly UpgradingPeer[]): string =>
+    chosen.map(({ name }) => name).join(', ');
+  const older = peers.filter((peer) => peer.level !== undefined && peer.level < level);
+  const unheard = peers.filter((peer) => peer.level === undefined);
+  const steps = [
+    ...(older.length === 0 ? [] : [`install the new version on ${names(older)}`]),
+    ...(unheard.length === 0
+      ? []
+      : [
+          `start ${names(unheard)}, which nobody has heard of, or remove it: skein peers remove NAME`,
+        ]),
+  ];
+  return steps.length === 0 ? undefined : steps.join('; ');
+}
+
+/** Raises the zone's level, unless a peer was admitted since this view. */
+export function finishing(view: StoreView, level: number): Transaction {
+  const { compare, success } = raiseLevel(view, level);
+  const noneCame = {
+    target: 'mod',
+    key: peersPrefix,
+    end: peersEnd,
+    is: '<',
+    to: view.revision() + 1,
+  } as const;
+  return { compare: [...compare, noneCame], success };
+}
+
+/** Only a user who may finish upgrades raises the level, and a leader only to what it speaks itself. */
+export const levelRule: RecordRule = {
+  prefix: levelKey,
+  refuse: ({ before, value, isPinned }, { behalf }) => {
+    const mayFinish =
+      behalf?.type === 'user' &&
+      behalf.deed.resource === 'upgrades' &&
+      behalf.deed.verb === 'create';
+    if (!mayFinish) return 'only the end of an upgrade raises it';
+    const [old, next] = [Number(before?.value ?? 0), Number(value)];
+    const isRise = isPinned && Number.isSafeInteger(next) && next > old;
+    if (!isRise) return 'it never falls';
+    return next <= NEWEST_LEVEL ? undefined : 'the leader does not speak that level';
+  },
+};

@@ -1,0 +1,109 @@
+// Aggregations that choose some series of a group and leave them as they are: `topk`, `bottomk`, `limitk`, `limit_ratio`.
+
+import { labelsKey, type Labels } from '../labels.ts';
+import { NO_VALUE } from '../leaf.ts';
+import { seriesWork } from '../query-budget.ts';
+import { QuestionError } from '../query-error.ts';
+import type { AggregationNode } from '../syntax/expression.ts';
+import type { Planner } from './planner.ts';
+import { emptyValues, type Row } from './rows.ts';
+
+const choices = ['topk', 'bottomk', 'limitk', 'limit_ratio'];
+
+export const isChoice = (name: string): boolean => choices.includes(name);
+
+/** By value at a step; NaN comes last whichever way. */
+export const byValueAt =
+  (step: number, way: 1 | -1) =>
+  (a: Row, b: Row): number => {
+    const x = a.values[step]!;
+    const y = b.values[step]!;
+    if (Number.isNaN(x)) return Number.isNaN(y) ? 0 : 1;
+    if (Number.isNaN(y)) return -1;
+    return x === y ? 0 : x < y ? -way : way;
+  };
+
+/** Beyond so many it is quicker to sort all. */
+const FEW = 100;
+
+/** The first ones in an order, without sorting all. Of equal ones the earlier wins. */
+function firstOf(
+  rows: readonly Row[],
+  size: number,
+  order: (a: Row, b: Row) => number,
+): readonly Row[] {
+  if (size > FEW) return rows.toSorted(order).slice(0, size);
+  const first: Row[] = [];
+  for (const row of rows) {
+    if (first.length === size && order(row, first.at(-1)!) >= 0) continue;
+    const place = first.findIndex((one) => order(row, one) < 0);
+    first.splice(place === -1 ? first.length : place, 0, row);
+    if (first.length > size) first.pop();
+  }
+  return first;
+}
+
+/** A place between 0 and 1 that labels always have, whatever else is there. */
+function placeOf(labels: Labels): number {
+  let hash = 2_166_136_261;
+  for (const letter of labelsKey(labels)) {
+    hash = Math.imul(hash ^ letter.codePointAt(0)!, 16_777_619);
+  }
+  // The last letters have moved only the low bits yet.
+  hash = Math.imul(hash ^ (hash >>> 15), 2_246_822_519);
+  return ((hash ^ (hash >>> 13)) >>> 0) / 2 ** 32;
+}
+
+/** The share of places from 0 on, or if it is negative the rest of it. */
+const isInShare = (place: number, share: number): boolean =>
+  share >= 0 ? place < share : place >= 1 + share;
+
+function chosenAt(
+  name: string,
+  rows: readonly Row[],
+  step: number,
+  wanted: number,
+  places: ReadonlyMap<Row, number>,
+): readonly Row[] {
+  if (name === 'limit_ratio') return rows.filter((row) => isInShare(places.get(row)!, wanted));
+  if (!(wanted >= 1)) return [];
+  const size = Math.floor(wanted);
+  if (name === 'limitk') return rows.slice(0, size);
+  return firstOf(rows, size, byValueAt(step, name === 'topk' ? -1 : 1));
+}
+
+export function requireNumbers(name: string, wanted: Float64Array): void {
+  if (wanted.some(Number.isNaN)) {
+    throw new QuestionError(`${name} needs a number of series, not NaN`);
+  }
+}
+
+/** The rows of one group with only those values that are chosen at their step; the best of the last step first. */
+export async function chosenRows(
+  { count, evaluation, budget }: Planner,
+  { name, at }: AggregationNode,
+  rows: readonly Row[],
+  wanted: Float64Array,
+): Promise<readonly Row[]> {
+  const results = new Map<Row, Float64Array>();
+  const hashed = name === 'limit_ratio' ? rows : [];
+  const hashWork = (row: Row): number => 8 * seriesWork(row);
+  const places = new Map(await budget.each(hashed, hashWork, (row) => [row, placeOf(row.labels)]));
+  for (let step = 0; step < count; step++) {
+    // The more series are chosen, the more comparisons each one needs.
+    const rest = budget.spend(rows.length * Math.min(8, 1 + Math.abs(wanted[step]!) / 10));
+    if (rest !== undefined) await rest;
+    const present = rows.filter(({ values }) => values[step] !== NO_VALUE);
+    if (present.length === 0) continue;
+    const number = wanted[step]!;
+    if (name === 'limit_ratio' && Math.abs(number) > 1) {
+      evaluation.warn(at, `a ratio lies between -1 and 1, and this is ${number}`);
+    }
+    for (const row of chosenAt(name, present, step, number, places)) {
+      const values = results.get(row) ?? emptyValues(count);
+      values[step] = row.values[step]!;
+      results.set(row, values);
+    }
+  }
+  return [...results].map(([row, values]) => ({ ...row, values }));
+}

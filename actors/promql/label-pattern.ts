@@ -1,0 +1,40 @@
+// A regular expression that a whole label value must match, and the work that matching takes.
+
+import { patternSize } from '../values/pattern-size.ts';
+import { userPattern, type UserPattern } from '../values/user-pattern.ts';
+import type { QueryBudget } from './query-budget.ts';
+import { QuestionError } from './query-error.ts';
+
+/** For the `size` of all regular expressions in one request. */
+export const PATTERN_SIZE_LIMIT = 5_000;
+export const PATTERNS_TOO_LARGE = `the regular expressions are too large, the limit is ${PATTERN_SIZE_LIMIT} instructions together: shorten them, or repeat less with {n}`;
+/** Characters times instructions, for one series. A match cannot be paused. */
+export const MATCH_LIMIT = 3_000_000;
+/** The work to compile one instruction. */
+const COMPILE_WORK = 500;
+
+export interface LabelPattern {
+  /** Unlike `test`, this builds no DFA, which could take megabytes for each pattern. */
+  readonly groups: UserPattern['groups'];
+  readonly instructions: number;
+}
+
+/** Throws a `QuestionError`, in which `where` says where the pattern stands. */
+export function labelPattern(text: string, where: string, budget?: QueryBudget): LabelPattern {
+  const { instructions, size } = patternSize(text);
+  if (size > PATTERN_SIZE_LIMIT) throw new QuestionError(PATTERNS_TOO_LARGE);
+  budget?.charge(size * COMPILE_WORK);
+  const pattern = userPattern(`^(?s:${text})$`);
+  if (pattern.ok) return { groups: pattern.groups, instructions };
+  throw new QuestionError(
+    `the pattern "${text}" ${where} is not a regular expression: ${pattern.problem}`,
+  );
+}
+
+/** The work for a match of this many characters times instructions. Most matches end long before the worst case. */
+export function matchWork(product: number): number {
+  if (product <= MATCH_LIMIT) return 100 + product / 4;
+  throw new QuestionError(
+    `a label is too long for its regular expression, the limit is ${MATCH_LIMIT} characters times instructions: use a shorter expression`,
+  );
+}

@@ -1,0 +1,102 @@
+// The face of the language: a question in PromQL, and its answer from the samples of all peers.
+
+import { Evaluation, type Later, type Notes } from './evaluation/evaluation.ts';
+import { plannerOf } from './evaluation/plan.ts';
+import type { Planner } from './evaluation/planner.ts';
+import { isRange, planSamples } from './evaluation/ranges.ts';
+import { shownRows, withoutName } from './evaluation/rows.ts';
+import { sortedByLabels } from './evaluation/sorting.ts';
+import type { Labels } from './labels.ts';
+import { LOOKBACK_MS, type LeafSource, type Missing, type Samples, type Steps } from './leaf.ts';
+import type { Matcher } from './matchers.ts';
+import { QueryBudget } from './query-budget.ts';
+import { QuestionError } from './query-error.ts';
+import { typeWords } from './syntax/expression.ts';
+import { parseQuestion } from './syntax/parser.ts';
+
+export interface Question {
+  readonly text: string;
+  /** One step (`stepMs` 0) for an instant, several for a graph. */
+  readonly steps: Steps;
+  /** The asker may read series that fit all matchers of one of these lists. Default: all series. */
+  readonly readable?: readonly (readonly Matcher[])[];
+  /** How long a sample counts as the newest one. */
+  readonly lookbackMs?: number;
+  /** Afterwards it holds the memory of the result. Default: the usual limits, and no pauses. */
+  readonly budget?: QueryBudget;
+  /** Who is charged for reading the series. */
+  readonly user?: string;
+}
+
+export interface AnswerRow {
+  readonly labels: Labels;
+  /** One for each step, `NO_VALUE` where there is none. */
+  readonly values: Float64Array;
+}
+
+export type AnswerValue =
+  | { readonly type: 'scalar'; readonly values: Float64Array }
+  | { readonly type: 'string'; readonly value: string }
+  | { readonly type: 'vector'; readonly rows: readonly AnswerRow[] }
+  /** Only for an instant: all samples of a range. */
+  | {
+      readonly type: 'range';
+      readonly rows: readonly { readonly labels: Labels; readonly samples: Samples }[];
+    };
+
+export interface Answer extends Notes {
+  readonly value: AnswerValue;
+  readonly missing: Missing;
+}
+
+/** Rejects with a `QuestionError` for what is wrong with the question or too much. */
+export async function answerQuestion(
+  source: Pick<LeafSource, 'answer'>,
+  question: Question,
+): Promise<Answer> {
+  const defaults = { readable: [[]], lookbackMs: LOOKBACK_MS, budget: new QueryBudget() };
+  const evaluation = new Evaluation({ ...defaults, ...question });
+  const { text, steps } = question;
+  evaluation.requireSteps(steps);
+  const planner = plannerOf(evaluation, steps);
+  const value = planValue(text, planner);
+  // Parsing may have compiled regular expressions, which the peers compile again.
+  await evaluation.budget.spend(100 * text.length);
+  const missing = await evaluation.answer(source, question.user);
+  return { value: await value(), missing, ...evaluation.notes };
+}
+
+function planValue(text: string, planner: Planner): Later<AnswerValue> {
+  const node = parseQuestion(text, planner.steps);
+  const isInstant = planner.steps.stepMs === 0;
+  if (!isInstant && (node.type === 'range' || node.type === 'string')) {
+    throw new QuestionError(
+      `a graph shows an instant vector or a scalar, and this is ${typeWords[node.type]}`,
+    );
+  }
+  if (node.kind === 'string') return async () => ({ type: 'string', value: node.value });
+  if (node.type === 'scalar') {
+    const values = planner.scalar(node);
+    return async () => ({ type: 'scalar', values: await values() });
+  }
+  if (isRange(node)) {
+    const rows = planSamples(planner, node);
+    return async () => ({
+      type: 'range',
+      rows: (await rows())
+        .filter(({ samples }) => samples.times.length > 0)
+        .map(({ labels, samples, nameless }) => ({
+          labels: nameless ? withoutName(labels) : labels,
+          samples,
+        })),
+    });
+  }
+  const rows = planner.vector(node);
+  return async () => {
+    const shown = await shownRows(planner.budget, await rows());
+    return {
+      type: 'vector',
+      rows: isInstant ? shown : await sortedByLabels(planner.budget, shown),
+    };
+  };
+}

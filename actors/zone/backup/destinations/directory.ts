@@ -1,0 +1,43 @@
+// Keeps backups in a directory of this machine, which may be mounted from elsewhere.
+
+import { createWriteStream, existsSync } from 'node:fs';
+import { mkdir, readdir, rename, rm, stat } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { volumeFolder } from '../backup-file.ts';
+import type { BackupPlace } from '../backup-destination.ts';
+
+export function folderPlace(directory: string, signal: AbortSignal): BackupPlace {
+  /** It is never made here: a missing one may be a disk that is not mounted. */
+  const assertThere = async (): Promise<void> => {
+    const found = await stat(directory).catch(() => undefined);
+    if (found?.isDirectory() === true) return;
+    throw new Error(`there is no directory ${directory} on this machine: make or mount it`);
+  };
+  const draftOf = (name: string): string => join(directory, `${name}.part`);
+  return {
+    write: async (name, bytes) => {
+      await assertThere();
+      const draft = draftOf(name);
+      try {
+        await mkdir(dirname(draft), { recursive: true, mode: 0o700 });
+        const file = createWriteStream(draft, { mode: 0o600, flush: true });
+        await pipeline(bytes, file, { signal });
+        await rename(draft, join(directory, name));
+      } catch (error) {
+        await rm(draft, { force: true });
+        throw error;
+      }
+    },
+    list: async (folder = '') => {
+      await assertThere();
+      const path = join(directory, folder);
+      return existsSync(path) ? readdir(path) : [];
+    },
+    remove: async (name) => {
+      await rm(join(directory, volumeFolder(name)), { recursive: true, force: true });
+      await rm(join(directory, name));
+    },
+    clear: (name) => rm(draftOf(name), { force: true }),
+  };
+}

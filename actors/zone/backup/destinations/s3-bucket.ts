@@ -1,0 +1,151 @@
+// Keeps backups in an S3 bucket, at Amazon or anywhere else. A long one is sent in parts, so it is never held as a whole.
+//
+//   up to one part: PUT          more: begin --> PUT each part --> complete, or abort
+
+import { AwsClient } from 'aws4fetch';
+import { volumeFolder } from '../backup-file.ts';
+import type { BackupPlace, BucketAccess } from '../backup-destination.ts';
+
+/** S3 takes no smaller ones, but for the last. */
+const PART_BYTES = 8 << 20;
+const TRIES_LIMIT = 3;
+const DEFAULT_REGION = 'us-east-1';
+
+type Ask = (
+  method: string,
+  name: string,
+  query?: Readonly<Record<string, string>>,
+  body?: Uint8Array | string,
+) => Promise<{ readonly text: string; readonly etag: string }>;
+
+/** `to` is `s3://BUCKET/PREFIX`. */
+export function bucketPlace(to: string, access: BucketAccess, signal: AbortSignal): BackupPlace {
+  const { host: bucket, pathname } = new URL(to);
+  const folder = pathname.replace(/^\/|\/$/g, '');
+  const prefix = folder === '' ? '' : `${folder}/`;
+  const ask = createAsk(bucket, access, signal);
+  const list: BackupPlace['list'] = async (inside) => {
+    const start = inside === undefined ? prefix : `${prefix}${inside}/`;
+    const names: string[] = [];
+    // A thousand at a time.
+    for (let next: string | undefined = ''; next !== undefined;) {
+      const page: Record<string, string> = next === '' ? {} : { 'continuation-token': next };
+      const { text } = await ask('GET', '', { 'list-type': '2', prefix: start, ...page });
+      for (const [, key] of text.matchAll(/<Key>([^<]*)<\/Key>/g)) {
+        names.push(plain(key!).slice(start.length));
+      }
+      next = /<NextContinuationToken>([^<]+)/.exec(text)?.[1];
+    }
+    return names;
+  };
+  return {
+    write: (name, bytes) => upload(ask, prefix + name, bytes),
+    list,
+    remove: async (name) => {
+      const volumes = volumeFolder(name);
+      for (const file of await list(volumes)) await ask('DELETE', `${prefix}${volumes}/${file}`);
+      await ask('DELETE', prefix + name);
+    },
+    clear: async (name) => {
+      const { text } = await ask('GET', '', { uploads: '', prefix: prefix + name });
+      // The uploads of its volumes have longer keys.
+      for (const upload of text.split('<Upload>')) {
+        const key = plain(/<Key>([^<]*)/.exec(upload)?.[1] ?? prefix + name);
+        const uploadId = /<UploadId>([^<]*)/.exec(upload)?.[1];
+        if (uploadId !== undefined) await ask('DELETE', key, { uploadId: plain(uploadId) });
+      }
+    },
+  };
+}
+
+function createAsk(bucket: string, access: BucketAccess, signal: AbortSignal): Ask {
+  const { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey } = access;
+  if (accessKeyId === undefined || secretAccessKey === undefined) {
+    throw new Error('the Secret lacks AWS_ACCESS_KEY_ID or AWS_SECRET_ACCESS_KEY');
+  }
+  const { AWS_REGION: region = DEFAULT_REGION, AWS_SESSION_TOKEN: sessionToken } = access;
+  const keys = { accessKeyId, secretAccessKey, region, service: 's3' };
+  const client = new AwsClient(sessionToken === undefined ? keys : { ...keys, sessionToken });
+  const endpoint = access.AWS_ENDPOINT_URL?.replace(/\/$/, '');
+  const root =
+    endpoint === undefined
+      ? `https://${bucket}.s3.${region}.amazonaws.com`
+      : `${endpoint}/${bucket}`;
+  return async (method, name, query = {}, body) => {
+    const url = new URL(`${root}/${name.split('/').map(encodeURIComponent).join('/')}`);
+    for (const [key, value] of Object.entries(query)) url.searchParams.set(key, value);
+    const request = await client.sign(url, { method, ...(body === undefined ? {} : { body }) });
+    const answer = await send(request, signal);
+    const text = await answer.text();
+    // A long request may fail after its answer has begun with 200.
+    if (answer.ok && !text.includes('<Error>')) {
+      return { text, etag: answer.headers.get('etag') ?? '' };
+    }
+    const said = /<Message>([^<]*)/.exec(text)?.[1] ?? answer.statusText;
+    throw new Error(
+      `${url.host} refused to ${method} in ${bucket}: ${answer.status} ${plain(said)}`,
+    );
+  };
+}
+
+/** A connection that was kept may have been closed by now, so another one is tried. */
+async function send(request: Request, signal: AbortSignal): Promise<Response> {
+  for (let tries = 1; ; tries++) {
+    try {
+      return await fetch(request.clone(), { signal });
+    } catch (error) {
+      if (tries < TRIES_LIMIT && !signal.aborted) continue;
+      const { cause, message } = error as Error;
+      const reason = cause instanceof Error ? cause.message : message;
+      const { host } = new URL(request.url);
+      throw new Error(`${host} cannot be reached: ${reason}`, { cause: error });
+    }
+  }
+}
+
+const ENTITIES = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" } as const;
+
+const plain = (xml: string): string =>
+  xml.replace(/&(amp|lt|gt|quot|apos);/g, (_all, name: keyof typeof ENTITIES) => ENTITIES[name]);
+
+async function upload(ask: Ask, key: string, bytes: AsyncIterable<Uint8Array>): Promise<void> {
+  let uploadId = '';
+  const etags: string[] = [];
+  try {
+    for await (const { part, isLast } of partsOf(bytes)) {
+      if (isLast && etags.length === 0) return void (await ask('PUT', key, {}, part));
+      if (uploadId === '') {
+        const { text } = await ask('POST', key, { uploads: '' });
+        uploadId = plain(/<UploadId>([^<]*)/.exec(text)?.[1] ?? '');
+      }
+      const partNumber = String(etags.length + 1);
+      etags.push((await ask('PUT', key, { partNumber, uploadId }, part)).etag);
+    }
+    const list = etags
+      .map((etag, at) => `<Part><PartNumber>${at + 1}</PartNumber><ETag>${etag}</ETag></Part>`)
+      .join('');
+    const whole = `<CompleteMultipartUpload>${list}</CompleteMultipartUpload>`;
+    await ask('POST', key, { uploadId }, whole);
+  } catch (error) {
+    // What was sent costs money until it is given up.
+    if (uploadId !== '') await ask('DELETE', key, { uploadId }).catch(() => undefined);
+    throw error;
+  }
+}
+
+async function* partsOf(
+  bytes: AsyncIterable<Uint8Array>,
+): AsyncGenerator<{ readonly part: Uint8Array; readonly isLast: boolean }> {
+  let pieces: Uint8Array[] = [];
+  let length = 0;
+  for await (const piece of bytes) {
+    if (length >= PART_BYTES) {
+      yield { part: Buffer.concat(pieces), isLast: false };
+      pieces = [];
+      length = 0;
+    }
+    pieces.push(piece);
+    length += piece.length;
+  }
+  yield { part: Buffer.concat(pieces), isLast: true };
+}

@@ -1,0 +1,58 @@
+// Creates an object once per zone. If a user deletes or changes it, it stays that way.
+
+import type { StoreView } from '../../../consensus/index.ts';
+import { randomUuid } from '../../../runtime/index.ts';
+import type { KindName, ObjectTypes } from '../../kinds/kinds.ts';
+import { prepareCreate } from '../../kinds/write-preparation.ts';
+import type { ObjectView } from '../../objects/objects.ts';
+import type { RecordRule } from '../../objects/store/proposed-writes.ts';
+import { NO_PLAN } from './controller.ts';
+import type { Controller, Moment, Plan } from './controller.ts';
+
+export interface Founding<K extends KindName = KindName> {
+  /** The name of the duty that creates the object. */
+  readonly duty: string;
+  /** This key exists in the log since the object was created, even if the object was deleted later. */
+  readonly key: string;
+  readonly kind: K;
+  /** The object has no namespace. */
+  readonly name: string;
+  readonly object: (view: ObjectView) => ObjectTypes[K];
+}
+
+export const foundingRule = ({ duty, key }: Pick<Founding, 'duty' | 'key'>): RecordRule => ({
+  prefix: key,
+  refuse: (_record, { behalf }) =>
+    behalf?.type === 'duty' && behalf.duty === duty
+      ? undefined
+      : `the duty ${duty} alone writes it`,
+});
+
+export const founder = <K extends KindName>(
+  founding: Founding<K>,
+  records: Pick<StoreView, 'get'>,
+): Controller => ({
+  name: founding.duty,
+  writes: { [founding.kind]: ['create'] },
+  kinds: [],
+  keysOf: () => [],
+  allKeys: () => [founding.name],
+  reconcile: (view, _key, moment) =>
+    records.get(founding.key) === undefined ? found(founding, view, moment) : NO_PLAN,
+});
+
+function found<K extends KindName>(
+  { key, kind, name, object }: Founding<K>,
+  view: ObjectView,
+  { nowMs, random }: Moment,
+): Plan {
+  const also = {
+    compare: [{ target: 'create', key, is: '=', to: 0 }],
+    success: [{ type: 'put', key, value: name }],
+  } as const;
+  // A user has already created an object with this name.
+  if (view.get(kind, '', name) !== undefined) return { writes: [], also };
+  const prepared = prepareCreate(kind, object(view), { nowMs, uid: randomUuid(random) });
+  if (!prepared.ok) throw new Error(`${kind} ${name} is not valid: ${prepared.message}`);
+  return { writes: [{ type: 'create', kind, object: prepared.object }], also };
+}

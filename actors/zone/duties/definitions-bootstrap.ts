@@ -1,0 +1,39 @@
+// Creates published kinds once per zone. Users may replace or delete them.
+
+import type { CustomResourceDefinition } from 'kubernetes-types/apiextensions/v1.d.ts';
+import type { StoreView } from '../../../consensus/index.ts';
+import type { Controller } from './controller.ts';
+import { founder } from './bootstrap-controller.ts';
+import type { Founding } from './bootstrap-controller.ts';
+
+export interface FoundedDefinitions {
+  /** The name of the duty. */
+  readonly duty: string;
+  /** Below it, the log says which of them were created. */
+  readonly prefix: string;
+  /** A CustomResourceDefinition each, as JSON. */
+  readonly definitions: readonly string[];
+}
+
+export function definitionsFounder(
+  { duty, prefix, definitions }: FoundedDefinitions,
+  records: Pick<StoreView, 'get'>,
+): Controller {
+  const foundingOf = (text: string): Founding<'CustomResourceDefinition'> => {
+    const definition = JSON.parse(text) as CustomResourceDefinition;
+    const name = definition.metadata?.name ?? '';
+    const kind = 'CustomResourceDefinition';
+    return { duty, key: `${prefix}${name}`, kind, name, object: () => definition };
+  };
+  const founders = new Map(
+    definitions.map(foundingOf).map((one) => [one.name, founder(one, records)]),
+  );
+  return {
+    name: duty,
+    writes: { CustomResourceDefinition: ['create'] },
+    kinds: [],
+    keysOf: () => [],
+    allKeys: () => [...founders.keys()],
+    reconcile: (view, name, moment) => founders.get(name)!.reconcile(view, name, moment),
+  };
+}

@@ -1,0 +1,306 @@
+// Changes the charter: asks all zones in rounds until most voting ones agree, and writes the decision to this log.
+
+import { isDeepStrictEqual } from 'node:util';
+import { speaks } from '../../../../consensus/index.ts';
+import type { Compare, Operation, Store } from '../../../../consensus/index.ts';
+import type { Ties } from '../../../../mesh/index.ts';
+import { failed, ok, randomHex, SkeinError, wait } from '../../../../runtime/index.ts';
+import type { Clock, Random, Result } from '../../../../runtime/index.ts';
+import { charterKey, charterOf, ownZone, ownZoneKey } from '../../../objects/federation/charter.ts';
+import type { Charter, CharterDesk, ZoneEntry } from '../../../objects/federation/charter.ts';
+import { confirmedKey, givenKey } from '../../../objects/federation/home-zone.ts';
+import { createCharterAnswers } from './charter-server.ts';
+import { beginRound, hear } from './charter-change.ts';
+import type { Round, Step } from './charter-change.ts';
+import { answerOthers, createCharterTalk } from './charter-protocol.ts';
+import { giving } from './home-handover.ts';
+import { withoutZone } from './home-failover.ts';
+import type { Followed } from './home-failover.ts';
+import { lawful } from './charter-validation.ts';
+import { compareCharters } from './lineage.ts';
+import { nextCharter } from './next-charter.ts';
+import type { Wish } from './next-charter.ts';
+import { recovering } from './recovery.ts';
+import { blankVote, unchanged, voteKey, voteOf } from './vote.ts';
+import type { VoteAnswer, VoteRequest } from './vote.ts';
+
+/** The zone's own log answers within this time, or it has no quorum. */
+const LOG_MS = 3_500;
+/** Others may change the charter at the same time: so often it is tried again, after up to this time and ever more. */
+const TRIES_LIMIT = 30;
+const PAUSE_MS = 50;
+const PAUSE_LIMIT_MS = 2_000;
+/** So long the next home of a namespace may follow the last one, once that takes no more writes. */
+const LAST_WRITES_MS = 1_000;
+/** Changes that wait for their turn at this peer. */
+const WAITING_LIMIT = 1_000;
+
+export interface DeskParts {
+  readonly store: Store;
+  readonly ties: Pick<Ties, 'open' | 'handle'>;
+  readonly clock: Clock;
+  readonly random: Random;
+  /** How this zone appears in a charter that it founds. */
+  readonly name: string;
+  readonly entry: () => Result<ZoneEntry>;
+}
+
+/** Every peer has one, and answers other zones through it. */
+export function createCharterDesk(parts: DeskParts): CharterDesk {
+  const { store, ties, clock, random } = parts;
+  const { view } = store;
+  const answers = createCharterAnswers(store, clock);
+  const talk = createCharterTalk(ties, clock);
+  answerOthers(ties, answers);
+
+  const ask = (zone: string, request: VoteRequest): Promise<VoteAnswer> =>
+    zone === ownZone(view) ? answers.vote(request) : talk.vote(zone, request);
+
+  /** Writes unless something changed since; false then. */
+  const write = async (compare: readonly Compare[], success: readonly Operation[]) => {
+    const written = await store.transact({ compare, success });
+    return written.ok ? ok(written.value.succeeded) : written;
+  };
+
+  const found = async (): Promise<Result<boolean>> => {
+    const { name } = parts;
+    const entry = parts.entry();
+    if (!entry.ok) return entry;
+    const zones = { [name]: entry.value };
+    const first = lawful({ epoch: 1, version: 1, voters: [name], zones, namespaces: {} });
+    if (!first.ok) return first;
+    return write(
+      [charterKey, ownZoneKey, voteKey].map((key) => unchanged(view, key)),
+      [
+        { type: 'put', key: charterKey, value: JSON.stringify(first.value) },
+        { type: 'put', key: ownZoneKey, value: name },
+        blankVote(view),
+      ],
+    );
+  };
+
+  /** One round with all zones; resolves with the step that ends it, and what it came to. */
+  const runRound = (parts: Parameters<typeof beginRound>[0]): Promise<readonly [Round, Step]> =>
+    new Promise((settle) => {
+      let current: Round;
+      const askAll = (round: Round, request: VoteRequest): void => {
+        const { proposal } = round;
+        for (const zone of Object.keys(round.base.zones)) {
+          void ask(zone, request).then((answer) => {
+            // The answers to an earlier request come too late.
+            if (current.proposal === proposal) take(hear(current, zone, answer));
+          });
+        }
+      };
+      const take = ([round, step]: readonly [Round, Step]): void => {
+        current = round;
+        if (step.type === 'wait') return;
+        if (step.type !== 'ask') return settle([round, step]);
+        if (step.gives.length === 0) return askAll(round, step.request);
+        const { compare, success } = giving(view, round.base, step.gives);
+        const giveUp = async (): Promise<Result<boolean>> => {
+          const written = await write(compare, success);
+          // Nothing is written there any more, and the next home gets what was written last.
+          if (written.ok && written.value) await wait(clock, LAST_WRITES_MS);
+          return written;
+        };
+        void giveUp().then((written) => {
+          if (!written.ok) settle([round, { type: 'refused', error: written.error }]);
+          else if (written.value) askAll(round, step.request);
+          else settle([round, { type: 'again', above: round.ballot.counter }]);
+        });
+      };
+      take(beginRound(parts));
+    });
+
+  const learn = async (charter: Charter): Promise<Result<void>> => {
+    const answer = await answers.vote({ type: 'learn', charter });
+    if (answer.type !== 'unable') return ok(undefined);
+    const sentence = `zones agreed on a charter that this one could not write down: ${answer.why}`;
+    return failed(new SkeinError('unavailable', sentence));
+  };
+
+  /** Also those that are tied no more. */
+  const tell = (base: Charter, charter: Charter): void => {
+    for (const zone of Object.keys({ ...base.zones, ...charter.zones })) {
+      if (zone !== ownZone(view)) void talk.vote(zone, { type: 'learn', charter });
+    }
+  };
+
+  const changeNow = async (wish: Wish): Promise<Result<Charter>> => {
+    let above = 0;
+    /** What was proposed, and may have been finished by another zone. */
+    let ours: Charter | undefined;
+    for (let tries = 0; tries < TRIES_LIMIT; tries++) {
+      const ready = await isReady();
+      if (!ready.ok) return ready;
+      const [base, self] = [charterOf(view), ownZone(view)];
+      if (base === undefined || self === undefined) {
+        const founded = await found();
+        if (!founded.ok) return founded;
+        continue;
+      }
+      if (!Object.hasOwn(base.zones, self)) return failed(removed(self));
+      const counter = Math.max(above, voteOf(view)?.promised.counter ?? 0) + 1;
+      const ballot = { counter, id: `${self} ${randomHex(random, 8)}` };
+      const next = (charter: Charter) => nextCharter(charter, wish);
+      const [{ proposal }, step] = await runRound({ self, ballot, base, next });
+      if (proposal?.isWish === true) ours = proposal.charter;
+      if (step.type === 'refused') return failed(step.error);
+      if (step.type === 'decided') {
+        const learnt = await learn(step.charter);
+        tell(base, step.charter);
+        if (!learnt.ok) return learnt;
+        if (step.isWish || isDeepStrictEqual(step.charter, ours)) return ok(step.charter);
+      }
+      if (step.type !== 'again') continue;
+      above = step.above;
+      const learnt = step.known === undefined ? ok(undefined) : await learn(step.known);
+      if (!learnt.ok) return learnt;
+      if (step.known !== undefined && isDeepStrictEqual(step.known, ours)) return ok(step.known);
+      await wait(clock, random.integer(Math.min(PAUSE_LIMIT_MS, PAUSE_MS * 2 ** tries)));
+    }
+    const sentence = 'other zones change the charter all the time: ask again';
+    return failed(new SkeinError('conflict', sentence));
+  };
+
+  const isReady = async (): Promise<Result<unknown>> => {
+    if (speaks(view, 'zones')) return store.barrier(LOG_MS);
+    const sentence =
+      'zones can be tied once all peers of this one run the new version: skein upgrade finish';
+    return failed(new SkeinError('unsupported', sentence));
+  };
+
+  /** Changes of one peer wait for each other, since they would only outbid each other. */
+  let last: Promise<unknown> = Promise.resolve();
+  let waiting = 0;
+  const inTurn = <T>(work: () => Promise<Result<T>>): Promise<Result<T>> => {
+    if (waiting >= WAITING_LIMIT) {
+      const sentence = `${waiting} changes of the charter wait already: ask again later`;
+      return Promise.resolve(failed(new SkeinError('overloaded', sentence)));
+    }
+    waiting += 1;
+    const turn = last.then(work).finally(() => {
+      waiting -= 1;
+    });
+    last = turn.catch(() => undefined);
+    return turn;
+  };
+  const change: CharterDesk['change'] = (wish) => inTurn(() => changeNow(wish));
+
+  const adopt: CharterDesk['adopt'] = async (charter, self) => {
+    const read = lawful(charter);
+    if (!read.ok) return read;
+    // Other peers of this zone may vote meanwhile.
+    for (let races = 0; races < TRIES_LIMIT; races++) {
+      const ready = await isReady();
+      if (!ready.ok) return ready;
+      // The others may have told this zone of it before.
+      const [known, name] = [charterOf(view), ownZone(view)];
+      if (name === self && isDeepStrictEqual(known, charter)) return ok(undefined);
+      const why = refuseAdoption(known, name, charter, self);
+      if (why !== undefined) return failed(why);
+      const stale = [givenKey, confirmedKey].filter((key) => view.get(key) !== undefined);
+      const written = await write(
+        [charterKey, ownZoneKey, voteKey].map((key) => unchanged(view, key)),
+        [
+          { type: 'put', key: charterKey, value: JSON.stringify(read.value) },
+          { type: 'put', key: ownZoneKey, value: self },
+          blankVote(view),
+          ...stale.map((key) => ({ type: 'delete', key }) as const),
+        ],
+      );
+      if (!written.ok) return written;
+      if (written.value) return ok(undefined);
+    }
+    const sentence = 'the charter of this zone changes all the time: ask again';
+    return failed(new SkeinError('conflict', sentence));
+  };
+
+  const recover: CharterDesk['recover'] = () =>
+    inTurn(async () => {
+      const ready = await isReady();
+      if (!ready.ok) return ready;
+      const [known, self] = [charterOf(view), ownZone(view)];
+      if (known === undefined || self === undefined || !Object.hasOwn(known.zones, self)) {
+        return failed(new SkeinError('conflict', 'this zone is tied to no other'));
+      }
+      // Whoever still can decide with the others must not part from them.
+      const alive = new SkeinError(
+        'conflict',
+        'most voting zones answer, so nothing is lost. To take a lost zone out: skein zones remove NAME',
+      );
+      const tried = await changeNow(() => failed(alive));
+      if (tried.ok || tried.error.code !== 'unavailable') return tried;
+      return goOnAlone(self);
+    });
+
+  const goOnAlone = async (self: string): Promise<Result<Charter>> => {
+    for (let races = 0; races < TRIES_LIMIT; races++) {
+      const known = charterOf(view)!;
+      const { charter, transaction } = recovering(view, known, self, clock.wallMs());
+      const written = await write(transaction.compare, transaction.success);
+      if (!written.ok) return written;
+      if (written.value) {
+        tell(known, charter);
+        return ok(charter);
+      }
+      // The vote that was asked for just now is written, too.
+      await wait(clock, PAUSE_MS);
+    }
+    return failed(new SkeinError('conflict', 'the charter was changed meanwhile: ask again'));
+  };
+
+  const remove: CharterDesk['remove'] = async (zone) => {
+    const charter = charterOf(view);
+    const others = Object.keys(charter?.zones ?? {}).filter((name) => name !== zone);
+    const followed = new Map<string, Followed>();
+    await Promise.all(
+      others.map(async (name) => {
+        const said = name === ownZone(view) ? ok(answers.followed()) : await talk.followed(name);
+        if (said.ok) followed.set(name, said.value);
+      }),
+    );
+    return change((newest) =>
+      Object.hasOwn(newest.zones, zone)
+        ? ok(withoutZone(newest, zone, { followed }))
+        : failed(new SkeinError('not-found', `no zone is named "${zone}": skein zones lists them`)),
+    );
+  };
+
+  return { change, adopt, recover, remove };
+}
+
+const removed = (self: string): SkeinError =>
+  new SkeinError(
+    'conflict',
+    `the other zones have removed ${self}: join them again with skein zones join`,
+  );
+
+/** A zone gives a charter up that has nobody else in it, that it was removed from, or that parted from the other one. */
+function refuseAdoption(
+  known: Charter | undefined,
+  name: string | undefined,
+  charter: Charter,
+  self: string,
+): SkeinError | undefined {
+  if (!Object.hasOwn(charter.zones, self)) {
+    return new SkeinError('invalid', `the charter names no zone ${self}`);
+  }
+  const others = Object.keys(known?.zones ?? {}).filter((zone) => zone !== name);
+  const isMember = known !== undefined && name !== undefined && Object.hasOwn(known.zones, name);
+  // It was removed while it was away, and is let in again.
+  const isBack =
+    compareCharters(known ?? charter, charter) === 'newer' &&
+    others.some((zone) => charter.zones[zone]?.cluster === known?.zones[zone]?.cluster);
+  const hasParted = isMember && compareCharters(known, charter) === 'parted';
+  if (isMember && others.length > 0 && !hasParted && !isBack) {
+    const sentence = `this zone is tied to ${others.join(', ')}: it leaves them first`;
+    return new SkeinError('conflict', sentence);
+  }
+  if ([...charter.voters, ...(charter.votersBefore ?? [])].includes(self)) {
+    const sentence = `${self} still votes there: remove it first, at a zone of that side: skein zones remove ${self}`;
+    return new SkeinError('conflict', sentence);
+  }
+  return undefined;
+}

@@ -1,0 +1,94 @@
+// What zones say to each other about the charter, over the service `vote` of their ties.
+
+import { z } from 'zod';
+import { answerZone, askZone } from '../../../../mesh/index.ts';
+import type { Ties } from '../../../../mesh/index.ts';
+import type { Clock, Result } from '../../../../runtime/index.ts';
+import type { CharterAnswers } from './charter-server.ts';
+import type { Followed } from './home-failover.ts';
+import { charterSchema } from './charter-validation.ts';
+import type { Stamp } from './lineage.ts';
+import type { VoteAnswer, VoteRequest } from './vote.ts';
+import type { LeaseAnswer } from './zone-lease.ts';
+
+/** Another zone answers within this time, or counts as silent. */
+const ANSWER_MS = 5_000;
+
+const ballot = z.object({ counter: z.number().int().min(0), id: z.string().max(100) });
+const stamp = z.object({
+  version: z.number().int(),
+  recoveries: z
+    .array(z.object({ zone: z.string(), after: z.number().int(), atMs: z.number() }))
+    .readonly()
+    .optional(),
+});
+const proposal = { by: z.string(), charter: charterSchema };
+
+const question = z.discriminatedUnion('type', [
+  z.object({ type: z.literal('prepare'), ballot, base: stamp }),
+  z.object({ type: z.literal('accept'), ballot, base: charterSchema, ...proposal }),
+  z.object({ type: z.literal('learn'), charter: charterSchema }),
+  /** Renews the lease of the zone that asks. */
+  z.object({ type: z.literal('lease'), holder: stamp }),
+  /** How far the asked zone has followed each home. */
+  z.object({ type: z.literal('followed') }),
+]);
+
+const unable = z.object({ type: z.literal('unable'), why: z.string() });
+const voteAnswer = z.discriminatedUnion('type', [
+  z.object({
+    type: z.literal('promised'),
+    accepted: z.object({ ballot, ...proposal }).optional(),
+  }),
+  z.object({ type: z.literal('accepted') }),
+  z.object({ type: z.literal('learnt') }),
+  z.object({ type: z.literal('outbid'), promised: ballot }),
+  z.object({ type: z.literal('behind'), known: charterSchema }),
+  z.object({ type: z.literal('heard'), zones: z.array(z.string()) }),
+  unable,
+]);
+const leaseAnswer = z.object({ newest: z.number().int(), known: charterSchema.optional() });
+const followed = z.record(
+  z.string(),
+  z.object({ epoch: z.number(), revision: z.number(), namespaces: z.array(z.string()) }),
+);
+
+/** Asks other zones. */
+export interface CharterTalk {
+  /** A zone that does not answer is `unable`. */
+  readonly vote: (zone: string, request: VoteRequest) => Promise<VoteAnswer>;
+  readonly renew: (zone: string, holder: Stamp) => Promise<Result<LeaseAnswer>>;
+  readonly followed: (zone: string) => Promise<Result<Followed>>;
+}
+
+export function createCharterTalk(ties: Pick<Ties, 'open'>, clock: Clock): CharterTalk {
+  const askFor =
+    <T>(answer: z.ZodType<T>) =>
+    (zone: string, ask: z.input<typeof question>): Promise<Result<T>> =>
+      askZone(ties, clock, { zone, service: 'vote', ask, answer, withinMs: ANSWER_MS });
+  const askVote = askFor(voteAnswer);
+  return {
+    vote: async (zone, request) => {
+      const said = await askVote(zone, request);
+      return said.ok ? said.value : { type: 'unable', why: said.error.message };
+    },
+    renew: (zone, holder) => askFor(leaseAnswer)(zone, { type: 'lease', holder }),
+    followed: (zone) => askFor(followed)(zone, { type: 'followed' }),
+  };
+}
+
+/** Lets this peer answer for its zone. */
+export function answerOthers(ties: Pick<Ties, 'handle'>, answers: CharterAnswers): void {
+  const answerTo = async (from: string, header: unknown): Promise<unknown> => {
+    const read = question.safeParse(header);
+    if (!read.success) return { type: 'unable', why: 'it does not know what it was asked' };
+    const asked = read.data;
+    if (asked.type === 'followed') return answers.followed();
+    if (asked.type !== 'lease') return answers.vote(asked);
+    const renewed = await answers.renew(from, asked.holder);
+    return renewed.ok ? renewed.value : { type: 'unable', why: renewed.error.message };
+  };
+  ties.handle('vote', (from, header, stream) => {
+    void answerTo(from, header).then((said) => answerZone(stream, said));
+  });
+}

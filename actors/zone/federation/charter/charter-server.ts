@@ -1,0 +1,96 @@
+// Answers for this zone, at any of its peers: votes on charters, leases of other zones, and how far it follows homes.
+
+import { prefixEnd } from '../../../../consensus/index.ts';
+import type { Store } from '../../../../consensus/index.ts';
+import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import type { Clock, Result } from '../../../../runtime/index.ts';
+import { charterOf } from '../../../objects/federation/charter.ts';
+import { coveredPrefix, followedPrefix, heardKey } from '../../../objects/federation/home-zone.ts';
+import type { Followed, Following } from './home-failover.ts';
+import type { Stamp } from './lineage.ts';
+import { decideVote } from './vote.ts';
+import type { VoteAnswer, VoteRequest } from './vote.ts';
+import { hearing, leaseAnswer, ZONE_LEASE_MS } from './zone-lease.ts';
+import type { LeaseAnswer } from './zone-lease.ts';
+
+/** Within this time the zone's log answers, or the zone has no quorum. */
+const LOG_MS = 3_500;
+/** So often somebody else may write the same key meanwhile. */
+const RACES_LIMIT = 20;
+
+export interface CharterAnswers {
+  readonly vote: (request: VoteRequest) => Promise<VoteAnswer>;
+  /** Resolves once a quorum here has confirmed the lease of that zone. */
+  readonly renew: (holder: string, stamp: Stamp) => Promise<Result<LeaseAnswer>>;
+  readonly followed: () => Followed;
+}
+
+export function createCharterAnswers(store: Store, clock: Clock): CharterAnswers {
+  const { view } = store;
+
+  const vote: CharterAnswers['vote'] = async (request) => {
+    for (let races = 0; races < RACES_LIMIT; races++) {
+      const { answer, transaction } = decideVote(view, request);
+      if (transaction === undefined) return answer;
+      const written = await store.transact(transaction);
+      if (!written.ok) return { type: 'unable', why: written.error.message };
+      if (written.value.succeeded) return answer;
+    }
+    return { type: 'unable', why: 'too many zones ask it at once' };
+  };
+
+  /** Resolves with false when somebody was faster. */
+  const grant = async (holder: string): Promise<Result<boolean>> => {
+    const lease = await store.grantLease(ZONE_LEASE_MS);
+    if (!lease.ok) return lease;
+    const { id } = lease.value;
+    const written = await store.transact(hearing(view, holder, id, clock.wallMs()));
+    if (!written.ok || !written.value.succeeded) await store.revokeLease(id);
+    return written.ok ? ok(written.value.succeeded) : written;
+  };
+
+  const keep = async (holder: string): Promise<Result<boolean>> => {
+    const heard = view.get(heardKey(holder));
+    if (heard === undefined) return grant(holder);
+    const kept = await store.keepLease(heard.lease, LOG_MS);
+    if (kept.ok) return ok(true);
+    // It has just ended: this peer will see that, and grant a new one.
+    return kept.error.code === 'not-found' ? ok(false) : kept;
+  };
+
+  const renew: CharterAnswers['renew'] = async (holder, stamp) => {
+    for (let races = 0; races < RACES_LIMIT; races++) {
+      const charter = charterOf(view);
+      if (charter === undefined || !Object.hasOwn(charter.zones, holder)) {
+        return failed(new SkeinError('not-found', `it is not tied to ${holder}`));
+      }
+      const kept = await keep(holder);
+      if (!kept.ok) return kept;
+      // What was accepted before the lease was renewed must be seen.
+      const current = await store.barrier(LOG_MS);
+      if (!current.ok) return current;
+      if (!kept.value) continue;
+      const answer = leaseAnswer(view, stamp);
+      if (answer !== undefined) return ok(answer);
+      const sentence = `it does not vote now, or went on without ${holder}`;
+      return failed(new SkeinError('conflict', sentence));
+    }
+    return failed(new SkeinError('conflict', 'too many peers renew this lease at once'));
+  };
+
+  return {
+    vote,
+    renew,
+    followed: () => {
+      const places = view.range(followedPrefix, prefixEnd(followedPrefix)).kvs;
+      const all = places.map(({ key, value }): [string, Following] => {
+        const home = key.slice(followedPrefix.length);
+        const { epoch = 0, revision = 0 } = JSON.parse(value) as Partial<Following>;
+        const covered = view.get(`${coveredPrefix}${home}`)?.value ?? '{}';
+        const namespaces = Object.keys(JSON.parse(covered) as object);
+        return [home, { epoch, revision, namespaces }];
+      });
+      return Object.fromEntries(all);
+    },
+  };
+}

@@ -1,0 +1,97 @@
+// What a charter may look like. Pure.
+
+import { z } from 'zod';
+import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import type { ErrorCode, Result } from '../../../../runtime/index.ts';
+import type { Charter } from '../../../objects/federation/charter.ts';
+
+const ZONES_LIMIT = 16;
+const NAMESPACES_LIMIT = 1_000;
+const BYTES_LIMIT = 256 * 1024;
+/** As among the peers of a zone. */
+const VOTER_COUNTS = [1, 3, 5];
+
+const name = z.string().regex(/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/, 'must be a DNS label');
+
+/** Fields that only newer programs know are kept. */
+export const charterSchema: z.ZodType<Charter> = z.looseObject({
+  epoch: z.number().int().min(1),
+  recoveries: z
+    .array(z.object({ zone: name, after: z.number().int(), atMs: z.number() }))
+    .optional(),
+  version: z.number().int().min(1),
+  voters: z.array(name),
+  votersBefore: z.array(name).optional(),
+  zones: z.record(
+    name,
+    z.looseObject({
+      cluster: z.string(),
+      membershipKey: z.string(),
+      apiAuthority: z.string(),
+      addresses: z.array(z.string()),
+      isWitness: z.literal(true).optional(),
+      isDrained: z.literal(true).optional(),
+    }),
+  ),
+  namespaces: z.record(
+    name,
+    z.looseObject({
+      home: name,
+      term: z.number().int().min(1),
+      zones: z.array(name).optional(),
+    }),
+  ),
+}) as unknown as z.ZodType<Charter>;
+
+const refuse = (code: ErrorCode, sentence: string): Result<never> =>
+  failed(new SkeinError(code, sentence));
+
+/** The same charter with its fields in the order of all others, so that zones have one text. Or what is wrong with it. */
+export function lawful(charter: Charter): Result<Charter> {
+  const zones = Object.keys(charter.zones);
+  if (zones.length > ZONES_LIMIT) {
+    return refuse('too-large', `${zones.length} zones are more than can be tied: ${ZONES_LIMIT}`);
+  }
+  const shared = Object.keys(charter.namespaces).length;
+  if (shared > NAMESPACES_LIMIT) {
+    return refuse(
+      'too-large',
+      `${shared} namespaces are more than can be shared: ${NAMESPACES_LIMIT}`,
+    );
+  }
+  const bytes = Buffer.byteLength(JSON.stringify(charter));
+  if (bytes > BYTES_LIMIT) {
+    return refuse(
+      'too-large',
+      `the charter would have ${bytes} bytes, and may have ${BYTES_LIMIT}`,
+    );
+  }
+  const read = charterSchema.safeParse(charter);
+  if (!read.success) {
+    const [issue] = read.error.issues;
+    return refuse('invalid', `${issue?.path.join('.')} of the charter: ${issue?.message}`);
+  }
+  const why = refusalOf(charter, new Set(zones));
+  return why === undefined ? ok(read.data) : refuse('invalid', why);
+}
+
+function refusalOf(charter: Charter, zones: ReadonlySet<string>): string | undefined {
+  const { voters } = charter;
+  const stranger = voters.find((zone) => !zones.has(zone));
+  if (stranger !== undefined) return `zone ${stranger} would vote, and is not tied to the others`;
+  if (new Set(voters).size !== voters.length || !VOTER_COUNTS.includes(voters.length)) {
+    return `1, 3 or 5 zones vote, not ${voters.join(', ') || 'none'}`;
+  }
+  for (const [namespace, { home, zones: allowed }] of Object.entries(charter.namespaces)) {
+    if (namespace.startsWith('kube-')) return `namespace ${namespace} is each zone's own`;
+    if (!zones.has(home)) {
+      return `namespace ${namespace} is at home in ${home}, which is no zone: move it first`;
+    }
+    if (charter.zones[home]?.isWitness === true) {
+      return `namespace ${namespace} cannot be at home in ${home}, which is a witness`;
+    }
+    const odd = allowed?.find((zone) => !zones.has(zone));
+    if (odd !== undefined) return `namespace ${namespace} is spread to ${odd}, which is no zone`;
+  }
+  return undefined;
+}

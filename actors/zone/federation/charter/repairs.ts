@@ -1,0 +1,92 @@
+// What the charter lacks, as one zone sees it: the next step towards a charter without flaws. Pure.
+//
+//   voters   as many as there should be, without lost ones
+//   homes    those of silent zones, and of this one while it is emptied, go to who has followed them furthest
+//   vote     one that this zone may have forgotten is given back
+//   given    a home that was not given away after all is named anew
+
+import { prefixEnd } from '../../../../consensus/index.ts';
+import type { StoreView } from '../../../../consensus/index.ts';
+import { charterOf, ownZone } from '../../../objects/federation/charter.ts';
+import type { Charter } from '../../../objects/federation/charter.ts';
+import { givenBy, heardPrefix, silentPrefix } from '../../../objects/federation/home-zone.ts';
+import type { Given } from '../../../objects/federation/home-zone.ts';
+import { movedFrom } from './home-failover.ts';
+import type { Followers } from './home-failover.ts';
+import { compareCharters } from './lineage.ts';
+import { isForgetful, voteOf } from './vote.ts';
+import { votingZones } from './voting-zones.ts';
+
+/** Then another zone votes in its place. */
+const LOST_MS = 3_600_000;
+
+export interface ZoneSights {
+  readonly heard: ReadonlySet<string>;
+  /** The zones whose lease has ended here. */
+  readonly silent: ReadonlySet<string>;
+  /** Those for which that is so since an hour. */
+  readonly lost: ReadonlySet<string>;
+  readonly given: Given | undefined;
+  /** This zone. */
+  readonly self: string;
+  /** Whether it may have forgotten how it voted: then it gives its vote back, and gets a new one. */
+  readonly isForgetful: boolean;
+}
+
+type Records = Pick<StoreView, 'get' | 'range'>;
+
+export function sightsIn(view: Records, nowMs: number): ZoneSights {
+  const under = (prefix: string) =>
+    view.range(prefix, prefixEnd(prefix)).kvs.map(({ key, value }) => {
+      const { sinceMs } = JSON.parse(value) as { readonly sinceMs: number };
+      return { zone: key.slice(prefix.length), sinceMs };
+    });
+  const silent = under(silentPrefix);
+  const names = (all: readonly { readonly zone: string }[]) => new Set(all.map(({ zone }) => zone));
+  return {
+    heard: names(under(heardPrefix)),
+    silent: names(silent),
+    lost: names(silent.filter(({ sinceMs }) => nowMs - sinceMs > LOST_MS)),
+    given: givenBy(view),
+    self: ownZone(view) ?? '',
+    isForgetful: isForgetful(view),
+  };
+}
+
+/** Undefined when nothing is to be done, as far as is known who follows. */
+export function bettered(
+  charter: Charter,
+  sights: ZoneSights,
+  followers: Followers,
+): Charter | undefined {
+  const isAble = (zone: string): boolean => !sights.isForgetful || zone !== sights.self;
+  const heard = new Set([...sights.heard].filter(isAble));
+  const voters = votingZones(
+    { ...charter, voters: charter.voters.filter(isAble) },
+    { ...sights, heard },
+  );
+  const namespaces = movedFrom(leavingHomes(charter, sights), charter, followers);
+  const isRevoted = String(voters) !== String(charter.voters);
+  const isGiven = (sights.given?.version ?? 0) >= charter.version;
+  if (!isRevoted && namespaces === charter.namespaces && !isGiven) return undefined;
+  return { ...charter, voters, namespaces };
+}
+
+/** Whether a change was left half done: by a zone that fell silent, or between the two steps of new voters. */
+export function isUnfinished(view: Records): boolean {
+  const known = charterOf(view);
+  const accepted = voteOf(view)?.accepted?.charter;
+  if (known === undefined) return false;
+  const isOpen = accepted !== undefined && compareCharters(known, accepted) === 'newer';
+  return isOpen || known.votersBefore !== undefined;
+}
+
+/** Homes are taken from silent zones, and given away by this one while it is being emptied. */
+const leavingHomes = ({ zones }: Charter, { silent, self }: ZoneSights): ReadonlySet<string> =>
+  zones[self]?.isDrained === true ? new Set([...silent, self]) : silent;
+
+/** Whether there are homes to be moved, if anybody has followed them. */
+export function hasLeavingHome(charter: Charter, sights: ZoneSights): boolean {
+  const leaving = leavingHomes(charter, sights);
+  return Object.values(charter.namespaces).some(({ home }) => leaving.has(home));
+}

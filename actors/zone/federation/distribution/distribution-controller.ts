@@ -1,0 +1,235 @@
+// Keeps the shares of each Deployment whose namespace this zone writes.
+
+import type { Store, StoreView } from '../../../../consensus/index.ts';
+import { prefixEnd } from '../../../../consensus/index.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
+import { PLACEMENT_NAME } from '../../../kinds/skein/placement.ts';
+import { sameValue } from '../../../kinds/rules/field-rules.ts';
+import { watchAlways } from '../../../objects/store/resumable-watch.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import { absencesOf } from '../../../objects/federation/failover-records.ts';
+import {
+  charterKey,
+  charterOf,
+  sharingOf,
+  zonesPrefix,
+} from '../../../objects/federation/charter.ts';
+import type { Sharing } from '../../../objects/federation/charter.ts';
+import { templateClaims } from '../../../objects/federation/claim-zones.ts';
+import { ASKED_LIMIT } from '../../../objects/federation/capacity-offers.ts';
+import type { OfferQuestion } from '../../../objects/federation/capacity-offers.ts';
+import { watchClaimRecords } from '../../../objects/federation/volume-reports.ts';
+import {
+  sharedNameOf,
+  sharesKey,
+  sharesOf,
+  sharesPrefix,
+  standingsPrefix,
+} from '../../../objects/federation/zone-records.ts';
+import type { SharedName, Shares } from '../../../objects/federation/zone-records.ts';
+import type { Controller, Moment, Note, Plan } from '../../duties/controller.ts';
+import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
+import type { OfferBook } from './offer-cache.ts';
+import { confinedTo, decidePinned, firstZone, pinCompares, pinOf } from './pinning.ts';
+import { decideShares, isUnsettled } from './replica-distribution.ts';
+import type { ShareWish } from './replica-distribution.ts';
+
+export const SHARES_DUTY = 'zone-shares';
+
+/** So many zones keep a copy, unless the namespace's Placement says otherwise. */
+const AT_LEAST = 2;
+/** Copies that are not ready after this time may have no room where they are. */
+const STUCK_MS = 30_000;
+/** Zones are asked again so often while copies wait for room or money. */
+const ASK_AGAIN_MS = 60_000;
+
+type Records = Pick<StoreView, 'get' | 'range' | 'revision'>;
+
+/** What an hour of all copies in a namespace costs, as it was when they were shared out. */
+function spentIn(records: Records, namespace: string): number {
+  const prefix = `${sharesPrefix}${namespace}/`;
+  return records
+    .range(prefix, prefixEnd(prefix))
+    .kvs.map(({ value }) => JSON.parse(value) as Shares)
+    .flatMap(({ copies, prices = {} }) =>
+      Object.entries(copies).map(([zone, count]) => count * (prices[zone] ?? 0)),
+    )
+    .reduce((sum, cost) => sum + cost, 0);
+}
+
+function wishFor(
+  view: ObjectView,
+  records: Records,
+  { self, among: all, leaving = [] }: Sharing,
+  { metadata, spec }: Stored<'Deployment'>,
+): ShareWish {
+  const { namespace = '' } = metadata ?? {};
+  const among = all.filter((zone) => !leaving.includes(zone));
+  const placement = view.get('Placement', namespace, PLACEMENT_NAME)?.spec ?? {};
+  const { prefer = 'cheapest', atLeast = AT_LEAST, budgetPerHour } = placement;
+  const listed = (zone: string): number => placement.zones?.indexOf(zone) ?? 0;
+  const zones = among.toSorted(
+    (a, b) =>
+      (prefer === 'order' ? listed(a) - listed(b) : 0) || Number(b === self) - Number(a === self),
+  );
+  const absences = absencesOf(records, among);
+  const isOpen = (zone: string): boolean =>
+    !['silent', 'drained'].includes(absences.get(zone)?.state ?? '');
+  const { replicas = 1 } = spec ?? {};
+  // Enough to tell how much is left when a part stays free.
+  const asked = Math.min(ASKED_LIMIT, Math.max(1, Math.ceil(replicas * 1.2)));
+  return {
+    replicas,
+    atLeast,
+    zones,
+    market: { prefer, zones: zones.filter(isOpen), offers: undefined, asked },
+    money: budgetPerHour === undefined ? Infinity : budgetPerHour - spentIn(records, namespace),
+  };
+}
+
+/** Whether copies have not become ready for a while. */
+function isStuck({ spec, status }: Stored<'Deployment'>, nowMs: number): boolean {
+  const progress = status?.conditions?.find(({ type }) => type === 'Progressing');
+  const movedMs = Date.parse(progress?.lastUpdateTime ?? '');
+  return (status?.availableReplicas ?? 0) < (spec?.replicas ?? 1) && movedMs + STUCK_MS <= nowMs;
+}
+
+const unpaidNote = (about: Stored<'Deployment'>, unpaid: number): Note => ({
+  kind: 'Deployment',
+  about,
+  type: 'Warning',
+  reason: 'BudgetReached',
+  message: `${unpaid} copies do not run: they would cost more than budgetPerHour of the namespace's Placement`,
+});
+
+function reconcile(
+  view: ObjectView,
+  records: Records,
+  book: OfferBook,
+  key: string,
+  { nowMs }: Moment,
+): Plan {
+  const shared: SharedName = { resource: 'deployments', ...parseWorkKey(key) };
+  const { namespace, name } = shared;
+  const sharing = sharingOf(records, namespace);
+  if (sharing?.isHome === false) return NO_PLAN;
+  const known = sharesOf(records, shared);
+  const deployment = view.get('Deployment', namespace, name);
+  if (deployment === undefined || sharing === undefined) {
+    return known === undefined
+      ? NO_PLAN
+      : {
+          writes: [],
+          also: { compare: [], success: [{ type: 'delete', key: sharesKey(shared) }] },
+        };
+  }
+  const { spec, status, metadata } = deployment;
+  // What ran before the namespace was shared stays here.
+  const here = Math.min(spec?.replicas ?? 1, status?.replicas ?? 0);
+  const unpinned = wishFor(view, records, sharing, deployment);
+  const pin = pinOf(view, records, deployment);
+  const wish =
+    pin === undefined || pin.zones.length === 0 ? unpinned : confinedTo(unpinned, pin.zones);
+  const isWaiting = (status?.availableReplicas ?? 0) < wish.replicas;
+  const requeueAfterMs = isWaiting ? ASK_AGAIN_MS : undefined;
+  const isNew =
+    known === undefined || !sameValue(known.claims, pin?.claims) || isUnsettled(known, wish);
+  if (!isNew && !isStuck(deployment, nowMs)) return { writes: [], requeueAfterMs };
+  const question = questionFor(deployment, wish.market.asked);
+  const offers = book.read(question, wish.market.zones);
+  if (offers === undefined) return NO_PLAN;
+  const offered = { ...wish, market: { ...wish.market, offers } };
+  const before = known ?? { copies: { [sharing.self]: here } };
+  const { unpaid, ...division } =
+    pin === undefined
+      ? decideShares(before, offered)
+      : decidePinned(
+          before,
+          offered,
+          pin.zones.length > 0
+            ? pin
+            : { ...pin, zones: [firstZone(view, records, deployment, offered)] },
+        );
+  const sharesFor = (generation: number): string =>
+    JSON.stringify({ generation, ...division } satisfies Shares);
+  if (known !== undefined && sharesFor(known.generation) === JSON.stringify(known)) {
+    return { writes: [], requeueAfterMs };
+  }
+  const value = sharesFor(metadata?.generation ?? 0);
+  return {
+    writes: [],
+    also: {
+      compare: pin === undefined ? [] : pinCompares(records, namespace),
+      success: [{ type: 'put', key: sharesKey(shared), value }],
+    },
+    notes: unpaid > 0 ? [unpaidNote(deployment, unpaid)] : [],
+    requeueAfterMs: ASK_AGAIN_MS,
+  };
+}
+
+const questionFor = ({ metadata, spec }: Stored<'Deployment'>, count: number): OfferQuestion => ({
+  namespace: metadata?.namespace ?? '',
+  name: metadata?.name ?? '',
+  template: { ...spec?.template },
+  count,
+});
+
+/** The Deployments of shared namespaces, and those that were deleted but still have shares. */
+function allKeys(view: ObjectView, records: StoreView): readonly string[] {
+  const namespaces = Object.keys(charterOf(records)?.namespaces ?? {});
+  const { kvs } = records.range(sharesPrefix, prefixEnd(sharesPrefix));
+  return [
+    ...namespaces.flatMap((namespace) => keysIn(view, namespace)),
+    ...kvs.flatMap(({ key }) => {
+      const about = sharedNameOf(key);
+      return about === undefined ? [] : [workKey(about.namespace, about.name)];
+    }),
+  ];
+}
+
+const keysIn = (view: ObjectView, namespace: string): readonly string[] =>
+  view.list('Deployment', namespace).map(({ metadata }) => workKey(namespace, metadata?.name));
+
+const keysWithClaims = (view: ObjectView, namespace: string): readonly string[] =>
+  view
+    .list('Deployment', namespace)
+    .filter((deployment) => templateClaims(deployment).length > 0)
+    .map(({ metadata }) => workKey(namespace, metadata?.name));
+
+export const sharesController = (
+  store: Pick<Store, 'view' | 'watch'>,
+  book: OfferBook,
+): Controller => ({
+  name: SHARES_DUTY,
+  writes: {},
+  kinds: ['Deployment', 'Placement', 'PersistentVolumeClaim'],
+  keysOf: ({ kind, key }, view) => {
+    if (kind === 'PersistentVolumeClaim') return keysWithClaims(view, key.namespace);
+    return kind === 'Placement' ? keysIn(view, key.namespace) : [workKey(key.namespace, key.name)];
+  },
+  watchRecords: (view, concerned) => {
+    const all = (): void => concerned(allKeys(view, store.view));
+    const stopRecords = watchAlways(store, zonesPrefix, prefixEnd(zonesPrefix), {
+      events: (events) => {
+        const isConcerned = events.some(
+          ({ kv }) => kv.key === charterKey || kv.key.startsWith(standingsPrefix),
+        );
+        if (isConcerned) all();
+      },
+      skipped: all,
+    });
+    const stopOffers = book.onAnswers(({ namespace, name }) =>
+      concerned([workKey(namespace, name)]),
+    );
+    const stopClaims = watchClaimRecords(store, (namespace) => {
+      if (namespace !== undefined) concerned(keysWithClaims(view, namespace));
+    });
+    return () => {
+      stopClaims();
+      stopRecords();
+      stopOffers();
+    };
+  },
+  allKeys: (view) => allKeys(view, store.view),
+  reconcile: (view, key, moment) => reconcile(view, store.view, book, key, moment),
+});

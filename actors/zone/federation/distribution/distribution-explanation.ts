@@ -1,0 +1,78 @@
+// Says to a person where the copies of a Deployment run, what they cost, and what each loss would do. Pure.
+
+import type { StoreView } from '../../../../consensus/index.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
+import { absencesOf } from '../../../objects/federation/failover-records.ts';
+import { ownZone, sharingOf } from '../../../objects/federation/charter.ts';
+import { divide } from '../../../objects/federation/local-replicas.ts';
+import { countsOf, sharesOf } from '../../../objects/federation/zone-records.ts';
+import type { Shares } from '../../../objects/federation/zone-records.ts';
+import { grown } from './even-distribution.ts';
+import type { Copies } from './even-distribution.ts';
+import { moveOf } from './zone-loss-forecast.ts';
+
+export interface ZoneShare {
+  readonly zone: string;
+  /** How many it is to run now, with those of zones that are silent. */
+  readonly copies: number;
+  readonly ready: number;
+  /** Of one copy for an hour. */
+  readonly price?: number;
+  /** How many more the others run if this zone is lost. */
+  readonly ifLost: Copies;
+}
+
+export interface ShareExplanation {
+  readonly summary: string;
+  readonly zones: readonly ZoneShare[];
+}
+
+const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
+const priceText = (price: number): string => String(Number(price.toPrecision(2)));
+
+function costText({ copies, prices = {} }: Shares): string {
+  const costOf = (all: Copies): number =>
+    sum(Object.entries(all).map(([zone, count]) => count * (prices[zone] ?? 0)));
+  const even = grown({}, Object.keys(copies), sum(Object.values(copies)));
+  return `, for ${priceText(costOf(copies))} an hour; even shares would cost ${priceText(costOf(even))}`;
+}
+
+/** Undefined for a Deployment that only this zone has. */
+export function explainShares(
+  records: Pick<StoreView, 'get'>,
+  { metadata, spec }: Stored<'Deployment'>,
+): ShareExplanation | undefined {
+  const { namespace = '', name = '' } = metadata ?? {};
+  const sharing = sharingOf(records, namespace);
+  if (sharing === undefined) return undefined;
+  const shared = { resource: 'deployments', namespace, name } as const;
+  const shares = sharesOf(records, shared);
+  if (shares === undefined) {
+    const summary = `It waits until zone ${sharing.home}, which writes its namespace, has shared its copies out.`;
+    return { summary, zones: [] };
+  }
+  const names = Object.keys(shares.copies);
+  const absences = absencesOf(records, names);
+  const division = divide(shares, ownZone(records) ?? '', absences);
+  const zones = names.map((zone): ZoneShare => {
+    const price = shares.prices?.[zone];
+    return {
+      zone,
+      copies: division.get(zone) ?? 0,
+      ready:
+        absences.get(zone)?.state === 'silent' ? 0 : (countsOf(records, zone, shared)?.ready ?? 0),
+      ...(price !== undefined && { price }),
+      ifLost: moveOf(records, shares, zone)?.to ?? {},
+    };
+  });
+  const running = zones.filter(({ copies }) => copies > 0).length;
+  const count = sum(Object.values(shares.copies));
+  const unpaid = (spec?.replicas ?? 1) - count;
+  const cost = shares.prices === undefined ? '' : costText(shares);
+  const less =
+    unpaid > 0 ? ` ${unpaid} more would cost too much: see budgetPerHour of the Placement.` : '';
+  const claims = Object.keys(shares.claims ?? {}).join(', ');
+  const pinned =
+    claims === '' ? '' : ` They stay with the data of the claim ${claims}, and do not fail over.`;
+  return { summary: `${count} copies in ${running} zones${cost}.${less}${pinned}`, zones };
+}

@@ -1,0 +1,49 @@
+// Which copies this zone runs for a silent one, and for how many pods it has room.
+
+import type { StoreView } from '../../../../consensus/index.ts';
+import { podRequests } from '../../../kinds/pod/pod-requests.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import { absencesOf } from '../../../objects/federation/failover-records.ts';
+import { charterOf, sharingOf } from '../../../objects/federation/charter.ts';
+import { divide } from '../../../objects/federation/local-replicas.ts';
+import { coveringOrder } from '../../../objects/federation/failover-order.ts';
+import { countsOf, sharesOf } from '../../../objects/federation/zone-records.ts';
+import { freeMillis } from './free-capacity.ts';
+import type { CoveredWorkload } from './staged-failover.ts';
+
+type Records = Pick<StoreView, 'get'>;
+
+export interface Covering {
+  readonly workloads: readonly CoveredWorkload[];
+  /** How many pods of their size fit in a tenth of what is free. */
+  readonly tenth: number;
+}
+
+export function coveredFor(view: ObjectView, records: Records, zone: string): Covering {
+  let milliCpus = 0;
+  let pods = 0;
+  const workloads = Object.keys(charterOf(records)?.namespaces ?? {}).flatMap((namespace) => {
+    const self = sharingOf(records, namespace)?.self;
+    if (self === undefined) return [];
+    return view.list('Deployment', namespace).flatMap((deployment): CoveredWorkload[] => {
+      const { name = '' } = deployment.metadata ?? {};
+      const shared = { resource: 'deployments', namespace, name } as const;
+      const shares = sharesOf(records, shared);
+      if (shares === undefined) return [];
+      const absences = new Map(absencesOf(records, Object.keys(shares.copies)));
+      const copiesWhile = (covered: number): number =>
+        divide(shares, self, absences.set(zone, { state: 'silent', covered })).get(self) ?? 0;
+      const own = copiesWhile(0);
+      const copies = copiesWhile(1) - own;
+      if (copies === 0) return [];
+      const { cpuMillis } = podRequests({ ...deployment.spec?.template });
+      milliCpus += copies * cpuMillis;
+      pods += copies;
+      const ready = (countsOf(records, self, shared)?.ready ?? 0) - own;
+      const order = coveringOrder(view, deployment);
+      return [{ order, copies, ready: Math.max(0, Math.min(copies, ready)) }];
+    });
+  });
+  const each = Math.max(1, milliCpus / Math.max(1, pods));
+  return { workloads, tenth: Math.floor(freeMillis(view, records) / 10 / each) };
+}

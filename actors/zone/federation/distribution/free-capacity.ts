@@ -1,0 +1,32 @@
+// How much of the processors nobody has reserved, in this zone and in others.
+
+import type { StoreView } from '../../../../consensus/index.ts';
+import type { Ties } from '../../../../mesh/index.ts';
+import { nodeAllocatable } from '../../../kinds/core/node-status.ts';
+import {
+  allocated,
+  allocationKey,
+  readAllocation,
+} from '../../../objects/scheduling/allocation.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import { ownZone } from '../../../objects/federation/charter.ts';
+
+type Records = Pick<StoreView, 'get'>;
+
+/** In thousandths. */
+export const freeMillis = (view: ObjectView, records: Records): number =>
+  view
+    .list('Node')
+    .map((node) => {
+      const held = allocated(readAllocation(records.get(allocationKey(node.metadata?.name ?? ''))));
+      return Math.max(0, nodeAllocatable(node).cpuMillis - held.cpuMillis);
+    })
+    .reduce((sum, free) => sum + free, 0);
+
+/** As far as zones have told; undefined for the others. */
+export const freeRoom =
+  (view: ObjectView, records: Records, ties: Pick<Ties, 'zones'>) =>
+  (zone: string): number | undefined =>
+    zone === ownZone(records)
+      ? freeMillis(view, records)
+      : ties.zones().find(({ name }) => name === zone)?.news?.freeCpuMillis;

@@ -1,0 +1,170 @@
+// Pins a Deployment that mounts claims to the zone that has, or is going to have, their volumes. Pure.
+
+import { prefixEnd } from '../../../../consensus/index.ts';
+import type { Compare, StoreView } from '../../../../consensus/index.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import { storePrefix } from '../../../objects/store/object-keys.ts';
+import { claimNamesOf } from '../../../objects/storage/volume-claims.ts';
+import { RUNS_ONCE } from '../../../objects/federation/mirrored-kinds.ts';
+import { charterOf, ownZone } from '../../../objects/federation/charter.ts';
+import {
+  chosenZones,
+  deploymentsMounting,
+  templateClaims,
+  zonesWithVolume,
+} from '../../../objects/federation/claim-zones.ts';
+import { controllerOf } from '../../../kinds/meta/meta.ts';
+import { creationOf, volumeReports } from '../../../objects/federation/volume-reports.ts';
+import { countsOf, sharesOf, sharesPrefix } from '../../../objects/federation/zone-records.ts';
+import type { SharedName, Shares } from '../../../objects/federation/zone-records.ts';
+import { decideShares } from './replica-distribution.ts';
+import type { ShareDecision, ShareWish } from './replica-distribution.ts';
+
+type Records = Pick<StoreView, 'get' | 'range'>;
+type Claim = Stored<'PersistentVolumeClaim'>;
+type Deployment = Stored<'Deployment'>;
+
+export interface Pin {
+  readonly claims: NonNullable<Shares['claims']>;
+  /** Empty while no claim has a zone yet. More than one only by the user's choice, or by a decision of 0.2.0. */
+  readonly zones: readonly string[];
+}
+
+const sharedName = ({ metadata }: Deployment): SharedName => ({
+  resource: 'deployments',
+  namespace: metadata?.namespace ?? '',
+  name: metadata?.name ?? '',
+});
+
+/** The zones that are in every list. A list that would leave none is skipped. */
+const narrow = (lists: readonly (readonly string[])[]): readonly string[] =>
+  lists.reduce((zones, list) => {
+    const common = zones.length === 0 ? list : zones.filter((zone) => list.includes(zone));
+    return common.length > 0 ? common : zones;
+  }, []);
+
+/** The zones in which the Deployment has pods, as they have reported. */
+const runningZones = (records: Records, deployment: Deployment): readonly string[] =>
+  Object.keys(charterOf(records)?.zones ?? {}).filter(
+    (zone) => (countsOf(records, zone, sharedName(deployment))?.replicas ?? 0) > 0,
+  );
+
+/** The zones to which any Deployment was pinned for this claim. */
+function pinnedZones(view: ObjectView, records: Records, claim: Claim): readonly string[] {
+  const { namespace = '', name = '' } = claim.metadata ?? {};
+  return deploymentsMounting(view, namespace, name).flatMap((deployment) => {
+    const shares = sharesOf(records, sharedName(deployment));
+    return shares?.claims?.[name] === creationOf(claim) ? Object.keys(shares.copies) : [];
+  });
+}
+
+/** The zones that may have data of the claim. A zone that runs its pods and reports nothing, as in 0.2.0, may. */
+function dataZones(view: ObjectView, records: Records, claim: Claim): readonly string[] {
+  const { namespace = '', name = '' } = claim.metadata ?? {};
+  const reports = volumeReports(records, namespace, name);
+  const pinned = pinnedZones(view, records, claim);
+  const running = deploymentsMounting(view, namespace, name).flatMap((one) =>
+    runningZones(records, one),
+  );
+  const unreported = (pinned.length > 0 ? pinned : running).filter(
+    (zone) => zone !== ownZone(records) && !reports.has(zone),
+  );
+  const zones = [...new Set([...zonesWithVolume(records, claim), ...unreported])].sort();
+  // The pinned zone may be provisioning the volume right now.
+  return zones.length > 0 ? zones : pinned.toSorted().slice(0, 1);
+}
+
+/** Undefined for a Deployment that mounts no claim. */
+export function pinOf(view: ObjectView, records: Records, deployment: Deployment): Pin | undefined {
+  const names = templateClaims(deployment);
+  if (names.length === 0) return undefined;
+  const shared = sharedName(deployment);
+  const found = names.map((name) => view.get('PersistentVolumeClaim', shared.namespace, name));
+  const claims = Object.fromEntries(
+    found.map((claim, at) => [names[at]!, claim === undefined ? '' : creationOf(claim)]),
+  );
+  const existing = found.filter((claim) => claim !== undefined);
+  const chosen = existing.map((claim) => chosenZones(records, claim));
+  if (chosen.some((zones) => zones.length > 0)) return { claims, zones: narrow(chosen) };
+  const known = sharesOf(records, shared);
+  // No claim exists yet, and the first choice stands.
+  if (existing.length === 0 && known?.claims !== undefined) {
+    return { claims, zones: Object.keys(known.copies) };
+  }
+  const candidates = narrow(existing.map((claim) => dataZones(view, records, claim)));
+  if (candidates.length <= 1) return { claims, zones: candidates };
+  // Several zones have volumes. No pod that runs is stopped, and none starts on a volume that is not in use.
+  const assigned = Object.entries(known?.copies ?? {}).flatMap(([zone, n]) => (n > 0 ? zone : []));
+  const preferences =
+    known?.claims === undefined
+      ? [runningZones(records, deployment), assigned]
+      : [assigned, Object.keys(known.copies)];
+  const inUse = preferences
+    .map((zones) => candidates.filter((zone) => zones.includes(zone)))
+    .find((zones) => zones.length > 0);
+  return { claims, zones: inUse ?? candidates.slice(0, 1) };
+}
+
+/** Whether something that runs only in this zone mounts one of these claims, such as a migration Job. */
+function isMountedHere(view: ObjectView, namespace: string, claims: readonly string[]): boolean {
+  const workloads = [...RUNS_ONCE].flatMap((kind) => view.list(kind, namespace));
+  const mounted = [
+    ...workloads.filter((one) => controllerOf(one) === undefined).flatMap(templateClaims),
+    ...view
+      .list('Pod', namespace)
+      .filter((pod) => controllerOf(pod) === undefined)
+      .flatMap(claimNamesOf),
+  ];
+  return mounted.some((name) => claims.includes(name));
+}
+
+/** Chooses the zone for claims that have no volume anywhere. `wish` covers all zones, with their offers. */
+export function firstZone(
+  view: ObjectView,
+  records: Records,
+  deployment: Deployment,
+  wish: ShareWish,
+): string {
+  const self = ownZone(records) ?? '';
+  const shared = sharedName(deployment);
+  if (isMountedHere(view, shared.namespace, templateClaims(deployment))) return self;
+  const largest = ({ copies }: Pick<Shares, 'copies'>): string | undefined =>
+    wish.market.zones
+      .filter((zone) => (copies[zone] ?? 0) > 0)
+      .toSorted((a, b) => copies[b]! - copies[a]!)[0];
+  const known = sharesOf(records, shared);
+  return (known && largest(known)) ?? largest(decideShares({}, { ...wish, atLeast: 1 })) ?? self;
+}
+
+/** The same wish, for these zones only. */
+export const confinedTo = (wish: ShareWish, zones: readonly string[]): ShareWish => ({
+  ...wish,
+  zones,
+  market: { ...wish.market, zones: wish.market.zones.filter((zone) => zones.includes(zone)) },
+});
+
+/** Divides the replicas among the pinned zones. Nothing stands in for them. */
+export function decidePinned(
+  before: Pick<Shares, 'copies' | 'prices'>,
+  wish: ShareWish,
+  { zones, claims }: Pin,
+): ShareDecision & Pick<Shares, 'claims'> {
+  // Replicas that follow their data are paid for already.
+  const total = Object.values(before.copies).reduce((sum, count) => sum + count, 0);
+  const copies = zones.length === 1 ? { [zones[0]!]: total } : before.copies;
+  return { ...decideShares({ ...before, copies }, confinedTo(wish, zones)), standIns: {}, claims };
+}
+
+/** A pin fails if another Deployment was pinned, or a claim was bound, after it was decided. */
+export const pinCompares = (
+  records: Pick<StoreView, 'revision'>,
+  namespace: string,
+): readonly Compare[] =>
+  [`${sharesPrefix}${namespace}/`, storePrefix('PersistentVolumeClaim', namespace)].map((key) => ({
+    target: 'mod',
+    key,
+    end: prefixEnd(key),
+    is: '<',
+    to: records.revision() + 1,
+  }));

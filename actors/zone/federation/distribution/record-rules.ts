@@ -1,0 +1,25 @@
+// Which duties write what this zone's log holds of shared workloads.
+
+import type { RecordRule } from '../../../objects/store/proposed-writes.ts';
+import { zonesPrefix } from '../../../objects/federation/charter.ts';
+import { sharesPrefix, standingsPrefix } from '../../../objects/federation/zone-records.ts';
+import { SERVING_DUTY } from './serving-controller.ts';
+import { SHARES_DUTY } from './distribution-controller.ts';
+import { STANDINGS_DUTY } from './zone-failover-actor.ts';
+
+/** Brings what the home and other zones have written. */
+const FOLLOWING_DUTY = 'following';
+
+const writtenBy = (prefix: string, duties: readonly string[]): RecordRule => ({
+  prefix,
+  refuse: (_record, { behalf }) =>
+    behalf?.type === 'duty' && duties.includes(behalf.duty)
+      ? undefined
+      : `it is kept by ${duties.join(' and ')}`,
+});
+
+export const sharesRules: readonly RecordRule[] = [
+  writtenBy(sharesPrefix, [SHARES_DUTY, FOLLOWING_DUTY]),
+  writtenBy(`${zonesPrefix}counts/`, ['deployment', SERVING_DUTY, FOLLOWING_DUTY]),
+  writtenBy(standingsPrefix, [STANDINGS_DUTY]),
+];

@@ -1,0 +1,138 @@
+// Decides how many copies of a workload each zone runs, and who stands in for whom.
+//
+// What runs stays where it is, unless a zone may not have it any more, has no room, or too few zones have a copy.
+
+import type { Shares } from '../../../objects/federation/zone-records.ts';
+import { countOf } from '../../../objects/federation/capacity-offers.ts';
+import { grown, shrunk } from './even-distribution.ts';
+import type { Copies } from './even-distribution.ts';
+import { added, isLevel, priceIn, roomIn, taken } from './offer-selection.ts';
+import type { Market } from './offer-selection.ts';
+
+export interface ShareWish {
+  readonly replicas: number;
+  /** So many zones each keep a copy of what has two or more. */
+  readonly atLeast: number;
+  /** The zones that may run it, the most wanted first. */
+  readonly zones: readonly string[];
+  /** Those of them that take copies now are neither silent nor being emptied. */
+  readonly market: Market;
+  /** What may still be spent in an hour, besides what was decided before. */
+  readonly money: number;
+}
+
+export interface ShareDecision extends Pick<Shares, 'copies' | 'standIns' | 'prices'> {
+  /** So many copies run nowhere, because they would cost too much. */
+  readonly unpaid: number;
+}
+
+type Before = Partial<Pick<Shares, 'copies' | 'standIns' | 'prices'>>;
+
+const sum = (copies: Copies): number => Object.values(copies).reduce((a, b) => a + b, 0);
+
+/** All zones, in the order of their names, so that equal shares are equal texts. */
+const inOrder = (zones: readonly string[], copies: Copies): Copies =>
+  Object.fromEntries([...zones].sort().map((zone) => [zone, copies[zone] ?? 0]));
+
+/** Whether the copies have to be divided anew. Otherwise no zone needs to be asked. */
+export function isUnsettled({ copies }: Before, { zones, replicas, ...wish }: ShareWish): boolean {
+  if (copies === undefined || zones.length !== Object.keys(copies).length) return true;
+  if (zones.some((zone) => copies[zone] === undefined) || sum(copies) !== replicas) return true;
+  const having = zones.filter((zone) => copies[zone]! > 0).length;
+  const canHave = wish.market.zones.some((zone) => copies[zone] === 0);
+  return canHave && having < Math.min(wish.atLeast, replicas);
+}
+
+/** Copies for which a zone turned out to have no room. */
+const homeless = ({ offers, asked }: Market, copies: Copies): Copies =>
+  Object.fromEntries(
+    [...(offers ?? [])].flatMap(([zone, { fits, runs }]) => {
+      const missing = (copies[zone] ?? 0) - countOf(runs) - countOf(fits);
+      return missing > 0 && countOf(fits) < asked ? [[zone, missing]] : [];
+    }),
+  );
+
+const minus = (copies: Copies, less: Copies): Copies =>
+  Object.fromEntries(Object.entries(copies).map(([zone, n]) => [zone, n - (less[zone] ?? 0)]));
+
+function resized(before: Copies, { replicas, atLeast, market, zones }: ShareWish): Copies {
+  const waiting = homeless(market, before);
+  const housed = minus(before, waiting);
+  const change = replicas - sum(housed);
+  if (change <= 0) return taken(housed, -change, market, Math.min(atLeast, replicas));
+  let next = added(housed, change, market);
+  // What fits nowhere waits where it was, and new copies where they would be best.
+  for (const [zone, count] of Object.entries(waiting)) {
+    const back = Math.min(count, replicas - sum(next));
+    next = { ...next, [zone]: next[zone]! + back };
+  }
+  const open = market.zones.length > 0 ? market.zones : zones;
+  return grown(next, open, replicas - sum(next));
+}
+
+/** Gives zones without a copy one of those that have most. */
+function spread(copies: Copies, { replicas, atLeast, zones, market }: ShareWish): Copies {
+  const next: Record<string, number> = { ...copies };
+  const having = (): number => zones.filter((zone) => next[zone]! > 0).length;
+  const empty = market.zones.filter((zone) => next[zone] === 0 && roomIn(market, zone) > 0);
+  while (having() < Math.min(atLeast, replicas) && empty.length > 0) {
+    const most = zones.reduce((one, other) => (next[other]! > next[one]! ? other : one));
+    next[most]! -= 1;
+    next[empty.shift()!] = 1;
+  }
+  return next;
+}
+
+/** Leaves out new copies that there is no money for, the dearest first. */
+function affordable(before: Copies, next: Copies, prices: Copies, money: number): Copies {
+  const result: Record<string, number> = { ...next };
+  const grewBy = (zone: string): number => result[zone]! - (before[zone] ?? 0);
+  const costly = Object.keys(next)
+    .filter((zone) => (prices[zone] ?? 0) > 0)
+    .sort((a, b) => prices[b]! - prices[a]!);
+  let excess = costly.reduce((cost, zone) => cost + grewBy(zone) * prices[zone]!, 0) - money;
+  for (const zone of costly) {
+    if (excess <= 0) break;
+    const less = Math.min(Math.max(0, grewBy(zone)), Math.ceil(excess / prices[zone]!));
+    result[zone]! -= less;
+    excess -= less * prices[zone]!;
+  }
+  return result;
+}
+
+function standInsFor(zone: string, copies: Copies, before: Copies, wish: ShareWish): Copies {
+  const others = wish.zones.filter((other) => other !== zone);
+  const known = inOrder(others, before);
+  const change = copies[zone]! - sum(known);
+  const market = { ...wish.market, zones: others.filter((one) => wish.market.zones.includes(one)) };
+  const beside = { beside: copies };
+  const roomFor = (other: string): number => roomIn(market, other);
+  const housed = isLevel(market)
+    ? grown(known, market.zones, change, { ...beside, roomIn: roomFor })
+    : added(known, change, market);
+  const next =
+    change < 0
+      ? shrunk(known, others, -change, beside)
+      : grown(housed, others, copies[zone]! - sum(housed), beside);
+  return Object.fromEntries(Object.entries(next).filter(([, count]) => count > 0));
+}
+
+export function decideShares(before: Before, wish: ShareWish): ShareDecision {
+  const { zones, market, replicas, money } = wish;
+  const known = inOrder(zones, before.copies ?? {});
+  const prices = Object.fromEntries(
+    [...zones].sort().flatMap((zone) => {
+      const price = priceIn(market, zone) ?? before.prices?.[zone];
+      return price === undefined ? [] : [[zone, price]];
+    }),
+  );
+  const wanted = inOrder(zones, spread(resized(known, wish), wish));
+  const copies = money === Infinity ? wanted : affordable(known, wanted, prices, money);
+  const standIns = Object.fromEntries(
+    Object.keys(copies)
+      .filter((zone) => copies[zone]! > 0)
+      .map((zone) => [zone, standInsFor(zone, copies, before.standIns?.[zone] ?? {}, wish)]),
+  );
+  const isPriced = Object.values(prices).some((price) => price > 0);
+  return { copies, standIns, ...(isPriced && { prices }), unpaid: replicas - sum(copies) };
+}

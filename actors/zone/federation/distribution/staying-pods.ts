@@ -1,0 +1,46 @@
+// Which pods no other zone runs when this one is emptied, and why. Pure.
+
+import type { StoreView } from '../../../../consensus/index.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
+import { controllerOf } from '../../../kinds/meta/meta.ts';
+import { isPodActive } from '../../../kinds/pod/pod-status.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import { claimNamesOf } from '../../../objects/storage/volume-claims.ts';
+import { sharingOf } from '../../../objects/federation/charter.ts';
+
+export interface StayingPod {
+  readonly namespace: string;
+  readonly name: string;
+  readonly why: string;
+}
+
+/** Those of DaemonSets and of the system belong to their machines. */
+export const stayingPods = (
+  view: ObjectView,
+  records: Pick<StoreView, 'get'>,
+): readonly StayingPod[] =>
+  view.list('Pod').flatMap((pod) => {
+    const { namespace = '', name = '' } = pod.metadata ?? {};
+    const why = whyItStays(view, records, pod);
+    return why === undefined ? [] : [{ namespace, name, why }];
+  });
+
+function whyItStays(
+  view: ObjectView,
+  records: Pick<StoreView, 'get'>,
+  pod: Stored<'Pod'>,
+): string | undefined {
+  const { namespace = '' } = pod.metadata ?? {};
+  const owner = controllerOf(pod);
+  const isOfMachine = owner?.kind === 'DaemonSet' || owner?.kind === 'Node';
+  if (!isPodActive(pod) || isOfMachine || namespace.startsWith('kube-')) return undefined;
+  if (sharingOf(records, namespace) === undefined) {
+    return `only this zone has its namespace: skein spread ${namespace}`;
+  }
+  if (claimNamesOf(pod).length > 0)
+    return `its volume is here, on ${pod.spec?.nodeName ?? 'no node yet'}`;
+  const set =
+    owner?.kind === 'ReplicaSet' ? view.get('ReplicaSet', namespace, owner.name) : undefined;
+  const isShared = set !== undefined && controllerOf(set)?.kind === 'Deployment';
+  return isShared ? undefined : 'it runs once, in one zone: only Deployments have copies elsewhere';
+}

@@ -1,0 +1,83 @@
+// How this zone stands by another one that falls silent, and how that one takes its copies back. Pure.
+//
+//            30 s unheard                 heard                patience over, each minute
+//    (none) --------------> silent ----------------> returning ---------------------------> a quarter less covered
+//                             ^     30 s unheard        |
+//                             +-------------------------+                  nothing covered for a day: (none)
+
+import type { Standing } from '../../../objects/federation/zone-records.ts';
+
+/** A zone is covered for after it was unheard for this long. */
+const SILENT_MS = 30_000;
+const MINUTE_MS = 60_000;
+const DAY_MS = 24 * 60 * MINUTE_MS;
+/** How long a zone must be steady before it takes copies back: longer after each fall of the same day. */
+const PATIENCE_MINUTES = [5, 10, 20, 40, 60];
+/** It then takes back this part each minute. */
+const STEP = 0.25;
+
+/** How another zone is heard now. */
+export interface Hearing {
+  readonly isHeard: boolean;
+  readonly forMs: number;
+  /** When it was unheard last, however short, since the Unix epoch; undefined when nobody saw that. */
+  readonly brokenMs?: number | undefined;
+}
+
+export interface NextStanding {
+  readonly standing: Standing | undefined;
+  /** When it changes if the hearing does not; undefined for never. */
+  readonly lookInMs: number | undefined;
+}
+
+const stay = (standing: Standing | undefined, lookInMs?: number): NextStanding => ({
+  standing,
+  lookInMs,
+});
+
+export function nextStanding(
+  known: Standing | undefined,
+  { isHeard, forMs, brokenMs = 0 }: Hearing,
+  nowMs: number,
+): NextStanding {
+  if (!isHeard) return unheard(known, forMs, nowMs);
+  if (known === undefined) return stay(undefined);
+  // It is not steady, or the date is that of a clock that was wrong.
+  const isNew = known.covered > 0 && (brokenMs > known.sinceMs || known.sinceMs > nowMs);
+  if (known.state === 'silent' || isNew) {
+    const returning = { ...known, state: 'returning', sinceMs: nowMs } as const;
+    return stay(returning, patienceMs(known));
+  }
+  return returning(known, nowMs);
+}
+
+function unheard(known: Standing | undefined, forMs: number, nowMs: number): NextStanding {
+  if (known?.state === 'silent') return stay(known);
+  if (forMs < SILENT_MS) return stay(known, SILENT_MS - forMs);
+  const lately = (known?.fellMs ?? []).filter((atMs) => atMs > nowMs - DAY_MS);
+  // As long as others run all its copies, another silence moves none.
+  const isFall = known === undefined || known.covered < 1;
+  const fellMs = isFall ? [...lately, nowMs].slice(-PATIENCE_MINUTES.length) : lately;
+  const wave = isFall ? undefined : known.wave;
+  return stay({ state: 'silent', sinceMs: nowMs, covered: 1, fellMs, ...(wave && { wave }) });
+}
+
+const patienceMs = ({ fellMs }: Standing): number => {
+  const minutes = PATIENCE_MINUTES[Math.max(0, fellMs.length - 1)] ?? PATIENCE_MINUTES.at(-1)!;
+  return minutes * MINUTE_MS;
+};
+
+function returning(known: Standing, nowMs: number): NextStanding {
+  const steadyMs = Math.max(0, nowMs - known.sinceMs - patienceMs(known));
+  const isPatient = nowMs - known.sinceMs < patienceMs(known);
+  const steps = isPatient ? 0 : 1 + Math.floor(steadyMs / MINUTE_MS);
+  const covered = Math.min(known.covered, Math.max(0, 1 - steps * STEP));
+  if (covered > 0) {
+    const nextMs = known.sinceMs + patienceMs(known) + steps * MINUTE_MS;
+    return stay(covered === known.covered ? known : { ...known, covered }, nextMs - nowMs);
+  }
+  // Until then, it is remembered that it fell.
+  const forgottenMs = (known.fellMs.at(-1) ?? 0) + DAY_MS;
+  if (forgottenMs <= nowMs) return stay(undefined);
+  return stay(known.covered === 0 ? known : { ...known, covered }, forgottenMs - nowMs);
+}

@@ -1,0 +1,120 @@
+// What the other zones would run if one were lost or emptied, and whether they have room for it. Pure.
+
+import type { StoreView } from '../../../../consensus/index.ts';
+import type { Ties } from '../../../../mesh/index.ts';
+import { podRequests } from '../../../kinds/pod/pod-requests.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import { absencesOf } from '../../../objects/federation/failover-records.ts';
+import { charterOf, ownZone } from '../../../objects/federation/charter.ts';
+import { divide } from '../../../objects/federation/local-replicas.ts';
+import { sharesOf } from '../../../objects/federation/zone-records.ts';
+import type { Shares } from '../../../objects/federation/zone-records.ts';
+import { freeRoom } from './free-capacity.ts';
+
+type Records = Pick<StoreView, 'get'>;
+
+export interface MovedWorkload {
+  readonly namespace: string;
+  readonly name: string;
+  readonly copies: number;
+  /** How many more each other zone runs. */
+  readonly to: Readonly<Record<string, number>>;
+  /** How much more it costs for an hour; undefined where nobody has set a price. */
+  readonly addedPrice?: number;
+}
+
+export interface Loss {
+  readonly workloads: readonly MovedWorkload[];
+  /** Thousandths of processors that are missing for that, by zone. */
+  readonly missingMillis: Readonly<Record<string, number>>;
+}
+
+/** Where the copies of a zone go; undefined when it runs none. */
+export function moveOf(
+  records: Records,
+  shares: Shares,
+  zone: string,
+): Pick<MovedWorkload, 'copies' | 'to' | 'addedPrice'> | undefined {
+  const self = ownZone(records) ?? '';
+  const absences = absencesOf(records, Object.keys(shares.copies));
+  const now = divide(shares, self, absences);
+  const then = divide(shares, self, new Map(absences).set(zone, { state: 'drained', covered: 1 }));
+  const copies = now.get(zone) ?? 0;
+  const to = Object.fromEntries(
+    [...then]
+      .map(([other, count]) => [other, count - (now.get(other) ?? 0)] as const)
+      .filter(([, more]) => more > 0),
+  );
+  if (copies === 0 || (then.get(zone) ?? 0) > 0) return undefined;
+  const { prices } = shares;
+  if (prices === undefined) return { copies, to };
+  const before = copies * (prices[zone] ?? 0);
+  const after = Object.entries(to).reduce((sum, [one, n]) => sum + n * (prices[one] ?? 0), 0);
+  return { copies, to, addedPrice: after - before };
+}
+
+const cpuMillisOf = ({ spec }: Stored<'Deployment'>): number =>
+  podRequests({ ...spec?.template }).cpuMillis;
+
+/** `freeIn` tells the free thousandths of processors of a zone, if they are known. */
+export function lossOf(
+  view: ObjectView,
+  records: Records,
+  zone: string,
+  freeIn: (zone: string) => number | undefined,
+): Loss {
+  const needed = new Map<string, number>();
+  const workloads = Object.keys(charterOf(records)?.namespaces ?? {}).flatMap((namespace) =>
+    view.list('Deployment', namespace).flatMap((deployment): MovedWorkload[] => {
+      const { name = '' } = deployment.metadata ?? {};
+      const shares = sharesOf(records, { resource: 'deployments', namespace, name });
+      const move = shares && moveOf(records, shares, zone);
+      if (move === undefined) return [];
+      for (const [other, more] of Object.entries(move.to)) {
+        needed.set(other, (needed.get(other) ?? 0) + more * cpuMillisOf(deployment));
+      }
+      return [{ namespace, name, ...move }];
+    }),
+  );
+  const missing = [...needed].map(([other, millis]) => {
+    return [other, millis - (freeIn(other) ?? Infinity)] as const;
+  });
+  return {
+    workloads,
+    missingMillis: Object.fromEntries(missing.filter(([, millis]) => millis > 0)),
+  };
+}
+
+export interface PinnedWorkload {
+  readonly namespace: string;
+  readonly name: string;
+  readonly claims: readonly string[];
+}
+
+/** The Deployments that no other zone runs in place of this one, because their claims have their data there. */
+export const pinnedTo = (
+  view: ObjectView,
+  records: Records,
+  zone: string,
+): readonly PinnedWorkload[] =>
+  Object.keys(charterOf(records)?.namespaces ?? {}).flatMap((namespace) =>
+    view.list('Deployment', namespace).flatMap(({ metadata }) => {
+      const { name = '' } = metadata ?? {};
+      const { copies, claims } =
+        sharesOf(records, { resource: 'deployments', namespace, name }) ?? {};
+      const isPinned = claims !== undefined && copies?.[zone] !== undefined;
+      return isPinned ? [{ namespace, name, claims: Object.keys(claims) }] : [];
+    }),
+  );
+
+/** Each loss of one zone for which another has too little room now. */
+export function hardLosses(view: ObjectView, records: Records, ties: Pick<Ties, 'zones'>) {
+  const zones = Object.keys(charterOf(records)?.zones ?? {});
+  const room = freeRoom(view, records, ties);
+  return zones.flatMap((zone) =>
+    Object.entries(lossOf(view, records, zone, room).missingMillis).map(
+      ([other, missingMillis]) => ({ zone, other, missingMillis }),
+    ),
+  );
+}

@@ -1,0 +1,84 @@
+// What becomes of a home's objects when another zone becomes the home: they are its copies from then on.
+//
+// Only what the new home knew of counts. What was made here later is in no other zone, so nobody may delete it.
+
+import { epochKey, epochOf } from '../../../../consensus/index.ts';
+import type { StoreView } from '../../../../consensus/index.ts';
+import type { KindName } from '../../../kinds/kinds.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import {
+  followedKinds,
+  isAuthored,
+  RUNS_ONCE,
+} from '../../../objects/federation/mirrored-kinds.ts';
+import { zonesPrefix } from '../../../objects/federation/charter.ts';
+import { storeKey, storePrefix } from '../../../objects/store/object-keys.ts';
+import { formatOrigin, originKey, readOrigin } from '../../../objects/federation/mirror-origins.ts';
+import type { Change } from './change-stream.ts';
+import { coveredOf, placeOf } from './stream-cursor.ts';
+import { rangeOf } from './published-keys.ts';
+
+/** From whom this zone took a namespace, and how far it had followed that zone by then. */
+export const takenPrefix = `${zonesPrefix}taken/`;
+
+type Records = Pick<StoreView, 'get'>;
+
+interface Taken {
+  readonly zone: string;
+  readonly revision: number;
+  /** The epoch of that zone whose state was mirrored; absent in records of 0.2.0. */
+  readonly epoch?: number | undefined;
+}
+
+interface Known {
+  readonly known: number;
+  readonly knownEpoch?: number | undefined;
+}
+
+export const takenChange = (records: Records, namespace: string, zone: string): Change => {
+  const [, epoch] = coveredOf(records, zone)[namespace] ?? [];
+  const taken: Taken = { zone, revision: placeOf(records, zone)?.revision ?? 0, epoch };
+  return { key: takenPrefix + namespace, revision: 0, value: JSON.stringify(taken) };
+};
+
+/** Up to which revision of its log this zone knew what that one wrote as the home; 0 when it was not the last home. */
+export function knownOf(records: Records, namespace: string, zone: string): Known {
+  const kv = records.get(takenPrefix + namespace);
+  const taken = kv === undefined ? undefined : (JSON.parse(kv.value) as Taken);
+  if (taken?.zone !== zone) return { known: 0 };
+  return { known: taken.revision, ...(taken.epoch !== undefined && { knownEpoch: taken.epoch }) };
+}
+
+/** At the former home: the last revision that the new home knew. Of an epoch that it never accepted, it knew none. */
+export function lastKnown(records: Records, { known, knownEpoch }: Known): number {
+  const isSameEpoch = knownEpoch === undefined || knownEpoch === epochOf(records);
+  return isSameEpoch ? known : Math.min(known, records.get(epochKey)?.modRevision ?? known);
+}
+
+/** Where the store has what is followed of a namespace. */
+export const prefixesByKind = (namespace: string): readonly (readonly [KindName, string])[] =>
+  followedKinds.map((kind) => [
+    kind,
+    kind === 'Namespace'
+      ? storeKey({ kind, namespace: '', name: namespace })
+      : storePrefix(kind, namespace),
+  ]);
+
+/** Makes copies of the objects that the new home knew. Its list then says in which version it has them, if at all. */
+export function formerOriginals(
+  view: ObjectView,
+  records: StoreView,
+  namespace: string,
+  home: string,
+  known: number,
+): readonly Change[] {
+  return prefixesByKind(namespace).flatMap(([kind, prefix]) =>
+    rangeOf(records, prefix)
+      .filter((kv) => kv.createRevision <= known && readOrigin(records, kv.key) === undefined)
+      .filter((kv) => isAuthored(kind, view.parsed(kv)))
+      .map((kv) => {
+        const origin = { revision: 0, home, isActedOnHere: RUNS_ONCE.has(kind) };
+        return { key: originKey(kv.key), revision: 0, value: formatOrigin(origin) };
+      }),
+  );
+}

@@ -1,0 +1,106 @@
+// Ends the copies of namespaces that this zone does not take part in any more.
+//
+// Data stays: a claim with a volume becomes this zone's own, and so does its namespace. The same holds for what was
+// here before it was shared.
+
+import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.d.ts';
+import { prefixEnd } from '../../../../consensus/index.ts';
+import type { StoreView } from '../../../../consensus/index.ts';
+import type { KubernetesObject } from '../../../kinds/kinds.ts';
+import { isEnding } from '../../../objects/finalizers.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import { parseStoreKey, storeKey as keyInStore } from '../../../objects/store/object-keys.ts';
+import { namespaceOf, RUNS_ONCE } from '../../../objects/federation/mirrored-kinds.ts';
+import { charterOf, ownZone, sharingOf } from '../../../objects/federation/charter.ts';
+import {
+  originsPrefix,
+  readOrigin,
+  runsElsewhere,
+} from '../../../objects/federation/mirror-origins.ts';
+import type { Change } from './change-stream.ts';
+import { takenChange } from './former-home.ts';
+import { forgottenEdits } from './unreplicated-writes.ts';
+import { staleRecords } from './stale-records.ts';
+import type { WriterParts } from './mirror-writer.ts';
+import { createWriter } from './mirror-writer.ts';
+
+export interface Leaving {
+  /** Copies that go. */
+  readonly ending: readonly string[];
+  /** Copies that stay as this zone's own. */
+  readonly kept: readonly string[];
+  /** Keys whose origin records outlived their objects. */
+  readonly orphaned: readonly string[];
+  /** The namespaces that this zone writes now, with the zones that did before. */
+  readonly taken: ReadonlyMap<string, string>;
+}
+
+/** What becomes of the copies that nobody tells about any more. A zone that left all others keeps what it has. */
+export function leavingOf(view: ObjectView, records: StoreView): Leaving {
+  const self = ownZone(records);
+  const { zones = {} } = charterOf(records) ?? {};
+  const ending: string[] = [];
+  const kept: string[] = [];
+  const orphaned: string[] = [];
+  const taken = new Map<string, string>();
+  const { kvs } = records.range(originsPrefix, prefixEnd(originsPrefix));
+  for (const { key: at } of kvs) {
+    const storeKey = at.slice(originsPrefix.length);
+    const key = parseStoreKey(storeKey);
+    if (key === undefined) continue;
+    const sharing = sharingOf(records, namespaceOf(key));
+    if (sharing !== undefined && !sharing.isHome) continue;
+    const origin = readOrigin(records, storeKey);
+    const object: KubernetesObject | undefined = view.get(key.kind, key.namespace, key.name);
+    if (origin === undefined || object === undefined) {
+      orphaned.push(storeKey);
+      continue;
+    }
+    const isRunElsewhere = runsElsewhere(records, key);
+    // What stays with an earlier home was told by that one.
+    if (sharing?.isHome === true && !isRunElsewhere) {
+      taken.set(namespaceOf(key), origin.home);
+    }
+    const isRunThere = RUNS_ONCE.has(key.kind) && origin.isActedOnHere !== true;
+    // Nobody else starts what another zone may still run.
+    if (sharing?.isHome === true && isRunThere && Object.hasOwn(zones, origin.home)) continue;
+    const isOurs =
+      sharing?.isHome === true ||
+      ownsNamespace(view, records, namespaceOf(key)) ||
+      self === undefined ||
+      !Object.hasOwn(zones, self);
+    const wasHere = origin.uid !== undefined;
+    const hasData =
+      key.kind === 'Namespace'
+        ? view.list('PersistentVolumeClaim', key.name).some(isBound)
+        : key.kind === 'PersistentVolumeClaim' && isBound(object as PersistentVolumeClaim);
+    (isOurs || wasHere || hasData ? kept : ending).push(storeKey);
+  }
+  return { ending, kept, orphaned, taken };
+}
+
+/** Whether the namespace is no mirror, as in the zone that was its last home. */
+function ownsNamespace(view: ObjectView, records: StoreView, name: string): boolean {
+  const namespace = view.get('Namespace', '', name);
+  const key = keyInStore({ kind: 'Namespace', namespace: '', name });
+  return namespace !== undefined && !isEnding(namespace) && readOrigin(records, key) === undefined;
+}
+
+const isBound = (claim: PersistentVolumeClaim | undefined): boolean =>
+  (claim?.spec?.volumeName ?? '') !== '';
+
+export async function leaveNamespaces(parts: WriterParts): Promise<void> {
+  const { objects, store } = parts;
+  const { ending, kept, orphaned, taken } = leavingOf(objects.view, store.view);
+  const gone = (key: string): Change => ({ key, revision: 0 });
+  const changes = [
+    // First: once the origins are gone, nobody can tell any more.
+    ...[...taken].map(([namespace, zone]) => takenChange(store.view, namespace, zone)),
+    ...ending.map(gone),
+    ...[...kept, ...orphaned].map((key) => gone(originsPrefix + key)),
+    ...staleRecords(objects.view, store.view),
+    ...forgottenEdits(store.view, parts.clock.wallMs()),
+  ];
+  const teller = ownZone(store.view) ?? '';
+  await createWriter(parts).changes({ teller, changes, last: [], isAdopting: () => false });
+}

@@ -1,0 +1,228 @@
+// Decides what one told change writes into this zone's log. Pure.
+//
+//                      nothing here    a copy                       this zone's own
+//   it is there        create          update, or replace it        leave it, or take it over
+//   it is gone         nothing         delete                       leave it
+
+import type { Namespace, Service } from 'kubernetes-types/core/v1.d.ts';
+import type { Operation, StoreView, Transaction } from '../../../../consensus/index.ts';
+import { SkeinError } from '../../../../runtime/index.ts';
+import type { KindId, KubernetesObject, ObjectKey } from '../../../kinds/kinds.ts';
+import { timestamp } from '../../../kinds/meta/meta.ts';
+import { sameValue } from '../../../kinds/rules/field-rules.ts';
+import { deletionOf, isEnding } from '../../../objects/finalizers.ts';
+import type { ObjectView, ObjectWrite } from '../../../objects/objects.ts';
+import { chargeQuotas } from '../../../objects/pod-admission/quota.ts';
+import { allocateAddresses, releaseAddresses } from '../../../objects/routing/service-addresses.ts';
+import type { AllocationContext } from '../../../objects/routing/service-addresses.ts';
+import { withStatusOf } from '../../../objects/store/proposed-writes.ts';
+import { formatObjectKey, parseStoreKey } from '../../../objects/store/object-keys.ts';
+import { isMadeEverywhere, RUNS_ONCE } from '../../../objects/federation/mirrored-kinds.ts';
+import { formatOrigin, originKey, readOrigin } from '../../../objects/federation/mirror-origins.ts';
+import type { Origin } from '../../../objects/federation/mirror-origins.ts';
+import { copyOf } from './mirrored-object.ts';
+import type { Change } from './change-stream.ts';
+
+export interface Here {
+  /** The zone that tells. */
+  readonly teller: string;
+  readonly view: ObjectView;
+  readonly records: StoreView;
+  readonly nowMs: number;
+  /** Whether this zone's own objects are taken over. */
+  readonly isAdopting: boolean;
+}
+
+export interface Step extends Pick<Transaction, 'compare' | 'success'> {
+  readonly writes: readonly ObjectWrite[];
+  /** The change is not done yet: decide again once this is written. */
+  readonly isFirst?: true;
+}
+
+const NOTHING: Step = { writes: [], compare: [], success: [] };
+
+/** A sentence when this zone cannot take it. */
+export function stepOf(here: Here, change: Change): Step | string {
+  const key = parseStoreKey(change.key);
+  if (key === undefined) return recordStep(here.records, change);
+  const { kind, namespace, name } = key;
+  const present: KubernetesObject | undefined = here.view.get(kind, namespace, name);
+  const origin = readOrigin(here.records, change.key);
+  if (change.value === undefined) return goneStep(here, key, change.key, present, origin);
+  const told = JSON.parse(change.value) as KubernetesObject;
+  const uid = told.metadata?.uid;
+  if (present === undefined) return createStep(here, key, told, change);
+  if (isEnding(present)) return `${formatObjectKey(key)} is still being deleted here`;
+  const isSame = present.metadata?.uid === uid;
+  const isStrange = origin === undefined && !isSame;
+  if (isStrange && !here.isAdopting && !isMadeEverywhere(key)) {
+    return `this zone has its own ${formatObjectKey(key)}`;
+  }
+  const known = origin === undefined ? uid : (origin.uid ?? present.metadata?.uid);
+  // The home has another object of that name now, so what belonged to the old one must go with it.
+  if (known !== uid && !isAdoptedByNewHome(here, origin, present, told))
+    return { ...removal(here, kind, present, change.key), isFirst: true };
+  // The other zone became the home, and what runs once here stays here.
+  const isActedOnHere = origin?.isActedOnHere ?? (isSame && RUNS_ONCE.has(kind));
+  return updateStep(here, key, told, present, change, isActedOnHere);
+}
+
+/** A zone that has adopted an object keeps its own uid, which others first see when that zone becomes the home. */
+const isAdoptedByNewHome = (
+  { teller }: Here,
+  origin: Origin | undefined,
+  present: KubernetesObject,
+  told: KubernetesObject,
+): boolean =>
+  (origin?.home !== teller || origin.revision === 0) &&
+  present.metadata?.creationTimestamp === told.metadata?.creationTimestamp;
+
+/** Counts and shares are kept as they were told. */
+function recordStep(records: StoreView, { key, value }: Change): Step {
+  const known = records.get(key)?.value;
+  if (known === value) return NOTHING;
+  const write: Operation =
+    value === undefined ? { type: 'delete', key } : { type: 'put', key, value };
+  return { ...NOTHING, success: [write] };
+}
+
+const originPut = (storeKey: string, origin: Origin): Operation => ({
+  type: 'put',
+  key: originKey(storeKey),
+  value: formatOrigin(origin),
+});
+
+function goneStep(
+  here: Here,
+  { kind }: ObjectKey,
+  storeKey: string,
+  present: KubernetesObject | undefined,
+  origin: Origin | undefined,
+): Step {
+  if (origin === undefined) return NOTHING;
+  if (present !== undefined) return removal(here, kind, present, storeKey);
+  return { ...NOTHING, success: [{ type: 'delete', key: originKey(storeKey) }] };
+}
+
+/** Ends a copy. What a finalizer keeps is marked, and is no copy any more. */
+export function removal(
+  { records, view, nowMs }: Pick<Here, 'records' | 'view' | 'nowMs'>,
+  kind: KindId,
+  present: KubernetesObject,
+  storeKey: string,
+): Step {
+  const write =
+    kind === 'Namespace' ? ending(present as Namespace, nowMs) : deletionOf(kind, present, nowMs);
+  const freed =
+    kind === 'Service' && write.type === 'delete'
+      ? releaseAddresses(
+          (present as Service).spec,
+          undefined,
+          contextOf({ records, view }, present),
+        )
+      : NOTHING;
+  const isWritten = write.type === 'delete' || !isEnding(present);
+  return {
+    writes: isWritten ? [write] : [],
+    compare: freed.compare,
+    success: [...freed.success, { type: 'delete', key: originKey(storeKey) }],
+  };
+}
+
+/** As clients delete a namespace: its collector empties it first. */
+function ending(namespace: Namespace, nowMs: number): ObjectWrite {
+  const marks = { deletionTimestamp: timestamp(nowMs), deletionGracePeriodSeconds: 0 };
+  const object: Namespace = {
+    ...namespace,
+    metadata: { ...namespace.metadata, ...marks },
+    status: { ...namespace.status, phase: 'Terminating' },
+  };
+  return { type: 'update', kind: 'Namespace', object };
+}
+
+const contextOf = (
+  { records, view }: Pick<Here, 'records' | 'view'>,
+  { metadata }: KubernetesObject,
+): AllocationContext => ({
+  view: records,
+  isAlive: (uid) => view.getByUid('Service', uid) !== undefined,
+  uid: metadata?.uid ?? '',
+  seed: `${metadata?.namespace ?? ''}/${metadata?.name ?? ''}`,
+});
+
+/** With addresses and ports of this zone. A port that is taken here is replaced by a free one. */
+function addressed(
+  here: Here,
+  service: Service,
+  old: Service | undefined,
+): { readonly object: Service } & Pick<Transaction, 'compare' | 'success'> {
+  const context = contextOf(here, service);
+  const allocate = (asked: Service['spec']) => {
+    const { spec, allocation } = allocateAddresses(asked ?? {}, context);
+    const freed = releaseAddresses(old?.spec, spec, context);
+    return {
+      object: { ...service, spec },
+      compare: [...allocation.compare, ...freed.compare],
+      success: [...allocation.success, ...freed.success],
+    };
+  };
+  try {
+    return allocate(service.spec);
+  } catch (error) {
+    if (!(error instanceof SkeinError)) throw error;
+    const ports = service.spec?.ports?.map(({ nodePort: _taken, ...port }) => port);
+    return allocate({ ...service.spec, ...(ports === undefined ? {} : { ports }) });
+  }
+}
+
+function createStep(
+  here: Here,
+  key: ObjectKey,
+  told: KubernetesObject,
+  { key: storeKey, revision }: Change,
+): Step | string {
+  const { kind, namespace } = key;
+  const copy = copyOf(kind, told, undefined);
+  if (typeof copy === 'string') return copy;
+  const { object, compare, success } =
+    kind === 'Service' ? addressed(here, copy as Service, undefined) : { ...NOTHING, object: copy };
+  const charges = namespace === '' ? [] : chargeQuotas(here.view, namespace, [{ kind, object }]);
+  if (charges instanceof SkeinError) return `${formatObjectKey(key)}: ${charges.message}`;
+  return {
+    writes: [{ type: 'create', kind, object }, ...charges],
+    compare,
+    success: [...success, originPut(storeKey, { revision, home: here.teller })],
+  };
+}
+
+const withStatus = (object: KubernetesObject, status: unknown): KubernetesObject =>
+  withStatusOf(object, { status } as KubernetesObject);
+
+function updateStep(
+  here: Here,
+  { kind }: ObjectKey,
+  told: KubernetesObject,
+  present: KubernetesObject,
+  { key: storeKey, revision }: Change,
+  isActedOnHere: boolean,
+): Step | string {
+  const { status } = present as { readonly status?: unknown };
+  const copy = copyOf(kind, isActedOnHere ? withStatus(told, status) : told, present);
+  if (typeof copy === 'string') return copy;
+  const { uid } = told.metadata ?? {};
+  const origin = {
+    revision,
+    home: here.teller,
+    uid: uid === present.metadata?.uid ? undefined : uid,
+    isActedOnHere,
+  };
+  const put = originPut(storeKey, origin);
+  const isKnown = here.records.get(put.key)?.value === formatOrigin(origin);
+  if (sameValue(copy, present)) return isKnown ? NOTHING : { ...NOTHING, success: [put] };
+  const { object, compare, success } =
+    kind === 'Service'
+      ? addressed(here, copy as Service, present as Service)
+      : { ...NOTHING, object: copy };
+  const write = { type: 'update', kind, object } as const;
+  return { writes: [write], compare, success: [...success, put] };
+}

@@ -1,0 +1,146 @@
+// Writes told changes into this zone's log: in transactions as large as allowed, with the place in the feed.
+
+import { OPERATIONS_LIMIT } from '../../../../consensus/index.ts';
+import type { Operation, Store } from '../../../../consensus/index.ts';
+import { wait } from '../../../../runtime/index.ts';
+import type { Clock } from '../../../../runtime/index.ts';
+import type { Objects } from '../../../objects/objects.ts';
+import { parseStoreKey } from '../../../objects/store/object-keys.ts';
+import { namespaceOf } from '../../../objects/federation/mirrored-kinds.ts';
+import { fenceCompare } from '../../duties/duty.ts';
+import type { Fence } from '../../duties/duty.ts';
+import { BURST_BYTES, sizeOf } from '../../duties/plan-size.ts';
+import type { Step } from './mirror-step.ts';
+import { stepOf } from './mirror-step.ts';
+import type { Change } from './change-stream.ts';
+
+export const FOLLOWING_DUTY = 'following';
+
+/** The fence, the place, and what one Service may need. */
+const ROOM = 30;
+/** So often a write is tried again when others were faster. */
+const TRIES_LIMIT = 20;
+const PAUSE_MS = 20;
+
+export interface WriterParts {
+  readonly store: Store;
+  readonly objects: Objects;
+  readonly clock: Clock;
+  readonly fence: Fence;
+}
+
+export interface Batch {
+  /** The zone that told them. */
+  readonly teller: string;
+  readonly changes: readonly Change[];
+  /** Written with the last of them, if anything is written at all. */
+  readonly last: readonly Operation[];
+  readonly isAdopting: (namespace: string) => boolean;
+}
+
+/** The changes that this zone cannot take, with the reasons, by key. */
+export type Refused = ReadonlyMap<string, string>;
+
+export interface Writer {
+  readonly changes: (batch: Batch) => Promise<Refused>;
+  readonly records: (operations: readonly Operation[]) => Promise<void>;
+}
+
+interface Group {
+  /** How many changes it covers. */
+  readonly count: number;
+  readonly step: Step;
+  readonly refused: Refused;
+}
+
+export function createWriter({ store, objects, clock, fence }: WriterParts): Writer {
+  const { view } = objects;
+
+  /** As many changes from `at` on as fit into one transaction. */
+  const group = ({ teller, changes, isAdopting }: Batch, at: number): Group => {
+    const refused = new Map<string, string>();
+    const step = {
+      writes: [] as Step['writes'][number][],
+      compare: [] as Step['compare'][number][],
+      success: [] as Operation[],
+    };
+    let count = 0;
+    for (const change of changes.slice(at)) {
+      const key = parseStoreKey(change.key);
+      const namespace = key === undefined ? '' : namespaceOf(key);
+      const next = stepOf(
+        {
+          teller,
+          view,
+          records: store.view,
+          nowMs: clock.wallMs(),
+          isAdopting: isAdopting(namespace),
+        },
+        change,
+      );
+      if (typeof next === 'string') {
+        refused.set(change.key, next);
+        count += 1;
+        continue;
+      }
+      const isLarge = next.writes.some(({ object }) => sizeOf(object) > BURST_BYTES);
+      // Quotas and addresses are counted from what is written.
+      const isAlone =
+        isLarge || next.isFirst === true || next.writes.length > 1 || next.compare.length > 0;
+      const isEmpty = step.writes.length + step.success.length === 0;
+      const size = (one: Step): number =>
+        one.writes.length + Math.max(one.success.length, one.compare.length);
+      const isFull = size(step) + size(next) > OPERATIONS_LIMIT - ROOM;
+      if (!isEmpty && (isAlone || isFull)) break;
+      step.writes.push(...next.writes);
+      step.compare.push(...next.compare);
+      step.success.push(...next.success);
+      if (next.isFirst !== true) count += 1;
+      if (isAlone) break;
+    }
+    return { count, step, refused };
+  };
+
+  const write = (step: Step, last: readonly Operation[]) =>
+    objects.write(
+      step.writes,
+      { compare: [fenceCompare(fence), ...step.compare], success: [...step.success, ...last] },
+      { type: 'duty', duty: FOLLOWING_DUTY },
+    );
+
+  const records: Writer['records'] = async (operations) => {
+    if (operations.length === 0) return;
+    const written = await write({ writes: [], compare: [], success: [] }, operations);
+    if (!written.ok) throw written.error;
+  };
+
+  const changes: Writer['changes'] = async (batch) => {
+    const refused = new Map<string, string>();
+    let at = 0;
+    let tries = 0;
+    let isPlaceDue = false;
+    while (at < batch.changes.length) {
+      const { count, step, refused: others } = group(batch, at);
+      const isLast = at + count >= batch.changes.length;
+      if (step.writes.length + step.success.length > 0) {
+        const written = await write(step, isLast ? batch.last : []);
+        if (!written.ok) {
+          const isOvertaken = ['conflict', 'not-found', 'already-exists'].includes(
+            written.error.code,
+          );
+          tries += 1;
+          if (!isOvertaken || tries > TRIES_LIMIT) throw written.error;
+          await wait(clock, PAUSE_MS * tries);
+          continue;
+        }
+        isPlaceDue = !isLast;
+      }
+      others.forEach((why, key) => refused.set(key, why));
+      at += count;
+      tries = 0;
+    }
+    if (isPlaceDue) await records(batch.last);
+    return refused;
+  };
+  return { changes, records };
+}

@@ -1,0 +1,116 @@
+// The copy of an object as another zone keeps it: what the home says, beside what is each zone's own. Pure.
+
+import type {
+  Namespace,
+  PersistentVolumeClaim,
+  Service,
+  ServiceSpec,
+} from 'kubernetes-types/core/v1.d.ts';
+import type { ObjectMeta } from 'kubernetes-types/meta/v1.d.ts';
+import { isCustom } from '../../../kinds/kinds.ts';
+import type { KindId, KubernetesObject, ObjectTypes } from '../../../kinds/kinds.ts';
+import { prepareCreate } from '../../../kinds/write-preparation.ts';
+import { partOf } from '../../../objects/federation/mirrored-kinds.ts';
+
+/** Written by the controllers of each zone. */
+const OWN_ANNOTATIONS = [
+  'deployment.kubernetes.io/',
+  'pv.kubernetes.io/',
+  'volume.kubernetes.io/',
+  'volume.beta.kubernetes.io/storage-provisioner',
+];
+const isOwn = ([name]: readonly [string, string]): boolean =>
+  OWN_ANNOTATIONS.some((prefix) => name.startsWith(prefix));
+
+type Annotations = Readonly<Record<string, string>>;
+
+function annotationsOf(told: Annotations = {}, here: Annotations = {}): Annotations | undefined {
+  const all = [
+    ...Object.entries(told).filter((one) => !isOwn(one)),
+    ...Object.entries(here).filter(isOwn),
+  ];
+  return all.length === 0 ? undefined : Object.fromEntries(all);
+}
+
+/** Owners are left to the home: it says when an object goes. Finalizers are of those who act here. */
+function metadataOf(told: ObjectMeta, here: ObjectMeta): ObjectMeta {
+  const { resourceVersion: _version, ownerReferences: _owners, finalizers: _kept, ...said } = told;
+  const { resourceVersion, ownerReferences, finalizers, uid = told.uid } = here;
+  const annotations = annotationsOf(told.annotations, here.annotations);
+  const next = { ...said, uid, annotations, resourceVersion, ownerReferences, finalizers };
+  return Object.fromEntries(
+    Object.entries(next).filter(([, value]) => value !== undefined),
+  ) as ObjectMeta;
+}
+
+/** A zone gives its own addresses and ports. That there is to be no address holds everywhere. */
+function serviceSpec(told: ServiceSpec, here: ServiceSpec | undefined): ServiceSpec {
+  const { clusterIP, clusterIPs, healthCheckNodePort: _port, ipFamilies: _here, ...said } = told;
+  const own =
+    clusterIP === 'None'
+      ? { clusterIP, clusterIPs }
+      : here?.clusterIP === 'None'
+        ? {}
+        : { clusterIP: here?.clusterIP, clusterIPs: here?.clusterIPs };
+  const ports = told.ports?.map(({ nodePort, ...port }) => {
+    const known = here?.ports?.find(({ name, port: number }) =>
+      port.name === undefined ? number === port.port : name === port.name,
+    );
+    const kept = here === undefined ? nodePort : known?.nodePort;
+    return kept === undefined ? port : { ...port, nodePort: kept };
+  });
+  // This zone may have fewer families than the home.
+  const ipFamilyPolicy =
+    told.ipFamilyPolicy === 'RequireDualStack' ? 'PreferDualStack' : told.ipFamilyPolicy;
+  const families = { ipFamilyPolicy, ipFamilies: here?.ipFamilies };
+  const spec = { ...said, ...families, ...own, ports };
+  return Object.fromEntries(
+    Object.entries(spec).filter(([, value]) => value !== undefined),
+  ) as ServiceSpec;
+}
+
+/** The part of the spec that the home decides. */
+function saidBy(kind: KindId, told: KubernetesObject, here: KubernetesObject | undefined) {
+  if (kind === 'Service') {
+    const spec = serviceSpec((told as Service).spec ?? {}, (here as Service | undefined)?.spec);
+    return { ...told, spec };
+  }
+  if (kind === 'PersistentVolumeClaim') {
+    const { volumeName: _volume, ...said } = (told as PersistentVolumeClaim).spec ?? {};
+    const volumeName = (here as PersistentVolumeClaim | undefined)?.spec?.volumeName;
+    return { ...told, spec: { ...said, ...(volumeName === undefined ? {} : { volumeName }) } };
+  }
+  if (kind === 'Namespace') {
+    const { spec: _theirs, ...said } = told as Namespace;
+    const { spec } = (here ?? {}) as Namespace;
+    return spec === undefined ? said : { ...said, spec };
+  }
+  return told;
+}
+
+/**
+ * The next state of the copy, as this zone would take it from a user. `here` is what it has now. Returns a sentence
+ * when it is not valid here, as may happen between versions.
+ */
+export function copyOf(
+  kind: KindId,
+  told: KubernetesObject,
+  here: KubernetesObject | undefined,
+): ObjectTypes[KindId] | string {
+  const metadata = metadataOf(told.metadata ?? {}, here?.metadata ?? {});
+  // Nobody acts on it here, so it is only shown.
+  if (isCustom(kind) || partOf(kind) === 'home') return { ...told, metadata };
+  const creation = { nowMs: 0, uid: metadata.uid ?? '' };
+  const given = { ...saidBy(kind, told, here), metadata };
+  const prepared = prepareCreate(kind, given, creation, 'Ignore');
+  if (!prepared.ok) return prepared.message;
+  const { status, ...object } = prepared.object as KubernetesObject & { readonly status?: unknown };
+  const own = (here as { readonly status?: unknown } | undefined)?.status ?? status;
+  const { finalizers } = object.metadata ?? {};
+  const kept = here === undefined && finalizers !== undefined ? { finalizers } : {};
+  return {
+    ...object,
+    metadata: { ...metadata, ...kept },
+    ...(own === undefined ? {} : { status: own }),
+  };
+}

@@ -1,0 +1,86 @@
+// What the copies of a namespace need of this zone and do not find: objects that each zone has for itself.
+
+import type { PersistentVolumeClaim, PodTemplateSpec } from 'kubernetes-types/core/v1.d.ts';
+import type { RoleBinding } from 'kubernetes-types/rbac/v1.d.ts';
+import { prefixEnd } from '../../../../consensus/index.ts';
+import type { Operation, Store, StoreView } from '../../../../consensus/index.ts';
+import type { KindName, KubernetesObject } from '../../../kinds/kinds.ts';
+import { watchAlways } from '../../../objects/store/resumable-watch.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import { charterKey, charterOf, ownZone, sharingOf } from '../../../objects/federation/charter.ts';
+import type { Controller, Plan } from '../../duties/controller.ts';
+import { NO_PLAN } from '../../duties/controller.ts';
+import { named, needsKey } from './mirror-conflict.ts';
+
+export const NEEDS_DUTY = 'zone-needs';
+
+const NEEDING = ['Deployment', 'DaemonSet', 'PersistentVolumeClaim', 'RoleBinding'] as const;
+const NEEDED = ['PriorityClass', 'RuntimeClass', 'StorageClass', 'ClusterRole'] as const;
+type Need = readonly [kind: (typeof NEEDED)[number], name: string | undefined];
+
+function needsOf(kind: KindName, object: KubernetesObject): readonly Need[] {
+  if (kind === 'PersistentVolumeClaim') {
+    return [['StorageClass', (object as PersistentVolumeClaim).spec?.storageClassName]];
+  }
+  if (kind === 'RoleBinding') {
+    const { roleRef } = object as RoleBinding;
+    return roleRef.kind === 'ClusterRole' ? [['ClusterRole', roleRef.name]] : [];
+  }
+  const { spec } = object as { readonly spec?: { readonly template?: PodTemplateSpec } };
+  const { priorityClassName, runtimeClassName } = spec?.template?.spec ?? {};
+  return [
+    ['PriorityClass', priorityClassName],
+    ['RuntimeClass', runtimeClassName],
+  ];
+}
+
+/** Such as `PriorityClass gold`. */
+export function missingIn(view: ObjectView, namespace: string): readonly string[] {
+  const needs = NEEDING.flatMap((kind) =>
+    (view.list(kind, namespace) as readonly KubernetesObject[]).flatMap((object) =>
+      needsOf(kind, object),
+    ),
+  );
+  const missing = needs.flatMap(([kind, name = '']) =>
+    name === '' || view.get(kind, '', name) !== undefined ? [] : [`${kind} ${name}`],
+  );
+  return [...new Set(missing)];
+}
+
+function reconcile(view: ObjectView, records: Pick<StoreView, 'get'>, namespace: string): Plan {
+  const key = needsKey(ownZone(records) ?? '', namespace);
+  const known = records.get(key)?.value;
+  const isCopy = sharingOf(records, namespace)?.isHome === false;
+  const missing = isCopy ? named(missingIn(view, namespace)) : undefined;
+  const value = missing && JSON.stringify(missing);
+  if (value === known) return NO_PLAN;
+  const write: Operation =
+    value === undefined ? { type: 'delete', key } : { type: 'put', key, value };
+  return { writes: [], also: { compare: [], success: [write] } };
+}
+
+export const needsController = (store: Pick<Store, 'view' | 'watch'>): Controller => {
+  const allKeys = (): readonly string[] => {
+    const own = needsKey(ownZone(store.view) ?? '', '');
+    const known = store.view.range(own, prefixEnd(own)).kvs.map(({ key }) => key.slice(own.length));
+    return [...new Set([...known, ...Object.keys(charterOf(store.view)?.namespaces ?? {})])];
+  };
+  return {
+    name: NEEDS_DUTY,
+    writes: {},
+    kinds: [...NEEDING, ...NEEDED],
+    keysOf: ({ key, object, previous }) => {
+      if (key.namespace === '') return object && previous ? [] : allKeys();
+      // A status needs nothing.
+      const { generation } = object?.metadata ?? {};
+      const isOfStatus = generation !== undefined && generation === previous?.metadata?.generation;
+      return isOfStatus ? [] : [key.namespace];
+    },
+    watchRecords: (_view, concerned) => {
+      const all = (): void => concerned(allKeys());
+      return watchAlways(store, charterKey, `${charterKey}\0`, { events: all, skipped: all });
+    },
+    allKeys,
+    reconcile: (view, namespace) => reconcile(view, store.view, namespace),
+  };
+};

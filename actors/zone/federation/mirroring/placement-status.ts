@@ -1,0 +1,146 @@
+// Keeps the status of each Placement whose namespace this zone writes: who follows it, and what is in the way.
+
+import type { Store, StoreView } from '../../../../consensus/index.ts';
+import { prefixEnd } from '../../../../consensus/index.ts';
+import { timestamp } from '../../../kinds/meta/meta.ts';
+import { withCondition } from '../../../kinds/meta/conditions.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
+import { sameValue } from '../../../kinds/rules/field-rules.ts';
+import { PLACEMENT_NAME } from '../../../kinds/skein/placement.ts';
+import { watchAlways } from '../../../objects/store/resumable-watch.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import { charterOf, ownZone, sharingOf } from '../../../objects/federation/charter.ts';
+import { watchClaimRecords } from '../../../objects/federation/volume-reports.ts';
+import { standingsPrefix } from '../../../objects/federation/zone-records.ts';
+import type { Controller, Plan } from '../../duties/controller.ts';
+import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
+import type { Finding, Named } from './mirror-conflict.ts';
+import { findingOf, findingsPrefix, listed, needsKey, needsPrefix } from './mirror-conflict.ts';
+import { volumeCondition } from './volume-status.ts';
+
+type Records = Pick<StoreView, 'get' | 'range'>;
+
+const VOLUMES = 'Volumes';
+
+interface Verdict {
+  readonly reason: string;
+  readonly message: string;
+}
+
+/** What a zone found in the way, with the remedy. */
+function troubleOf(
+  zone: string,
+  home: string,
+  namespace: string,
+  { conflicts, lacking, isRollback, refused, unknown }: Finding,
+): Verdict {
+  if (conflicts !== undefined) {
+    const remedy = `\`skein spread ${namespace} --adopt\` replaces them by those of ${home}`;
+    return { reason: 'Conflict', message: `${zone} has its own ${listed(conflicts)}: ${remedy}` };
+  }
+  if (lacking !== undefined && isRollback === true) {
+    const sentence = `${home} was restored or recovered, and differs from ${zone} in ${listed(lacking)}`;
+    const keep = `\`skein evacuate ${home}\` keeps the state of ${zone}`;
+    const accept = `\`skein zones accept ${namespace}\` in ${zone} rolls that zone back`;
+    return { reason: 'Rollback', message: `${sentence}: ${keep}; ${accept}` };
+  }
+  if (lacking !== undefined) {
+    const remedy = `if they may go, run \`skein zones accept ${namespace}\` there`;
+    const sentence = `${zone} keeps ${listed(lacking)}, which ${home} does not have`;
+    return { reason: 'Lacking', message: `${sentence}: ${remedy}` };
+  }
+  if (refused !== undefined) {
+    return { reason: 'Refused', message: `${zone} cannot take all: ${listed(refused)}` };
+  }
+  const kinds = unknown === undefined ? 'some kinds' : listed(unknown);
+  return { reason: 'UnknownKind', message: `${zone} does not know ${kinds}: update it` };
+}
+
+function verdictOn(records: Records, { metadata, spec }: Stored<'Placement'>): Verdict | string {
+  const { namespace = '' } = metadata ?? {};
+  const charter = charterOf(records);
+  const strangers = (spec?.zones ?? []).filter((zone) => charter?.zones[zone] === undefined);
+  if (strangers.length > 0) {
+    const message = `no zone is named ${strangers.join(' or ')}: \`skein zones\` lists them`;
+    return { reason: 'UnknownZone', message };
+  }
+  const sharing = sharingOf(records, namespace);
+  if (sharing === undefined) return `written in ${ownZone(records) ?? 'this zone'} alone`;
+  const { home } = sharing;
+  const others = sharing.among.filter((zone) => zone !== home);
+  for (const zone of others) {
+    const finding = findingOf(records, zone, namespace);
+    if (finding !== undefined) return troubleOf(zone, home, namespace, finding);
+    const needs = records.get(needsKey(zone, namespace))?.value;
+    if (needs !== undefined) {
+      const missing = listed(JSON.parse(needs) as Named);
+      return { reason: 'Missing', message: `${zone} has no ${missing}: make it there` };
+    }
+  }
+  const { leaving = [] } = sharing;
+  if (leaving.length > 0) {
+    const message = `${leaving.join(', ')} leaves once its copies run elsewhere, and it has no StatefulSet, Job, CronJob or data of a claim left`;
+    return { reason: 'Leaving', message };
+  }
+  return others.length === 0
+    ? `written in ${home} alone`
+    : `written in ${home}, followed by ${others.join(', ')}`;
+}
+
+function reconcile(view: ObjectView, records: Records, key: string, nowMs: number): Plan {
+  const { namespace } = parseWorkKey(key);
+  const placement = view.get('Placement', namespace, PLACEMENT_NAME);
+  if (placement === undefined || sharingOf(records, namespace)?.isHome === false) return NO_PLAN;
+  const verdict = verdictOn(records, placement);
+  const { generation: observedGeneration = 1 } = placement.metadata ?? {};
+  const isReady = typeof verdict === 'string';
+  const condition = {
+    type: 'Ready',
+    status: isReady ? 'True' : 'False',
+    reason: isReady ? 'Followed' : verdict.reason,
+    message: isReady ? verdict : verdict.message,
+    lastTransitionTime: '',
+  };
+  const home = sharingOf(records, namespace)?.home ?? ownZone(records) ?? '';
+  const withReady = withCondition(placement.status?.conditions, condition, timestamp(nowMs));
+  const volumes = volumeCondition(view, records, namespace);
+  const conditions =
+    volumes === undefined
+      ? withReady.filter(({ type }) => type !== VOLUMES)
+      : withCondition(
+          withReady,
+          { type: VOLUMES, ...volumes, lastTransitionTime: '' },
+          timestamp(nowMs),
+        );
+  const status = { observedGeneration, home, conditions: [...conditions] };
+  if (sameValue(status, placement.status)) return NO_PLAN;
+  return { writes: [{ type: 'update', kind: 'Placement', object: { ...placement, status } }] };
+}
+
+export const placementStatusController = (store: Pick<Store, 'view' | 'watch'>): Controller => {
+  const allKeys = (view: ObjectView): readonly string[] =>
+    view.list('Placement').map(({ metadata }) => workKey(metadata?.namespace, metadata?.name));
+  return {
+    name: 'placement-status',
+    writes: { Placement: ['update-status'] },
+    kinds: ['Placement', 'PersistentVolumeClaim'],
+    keysOf: ({ key }) => [workKey(key.namespace, PLACEMENT_NAME)],
+    watchRecords: (view, concerned) => {
+      const all = (): void => concerned(allKeys(view));
+      const watched = [
+        [findingsPrefix, prefixEnd(findingsPrefix)],
+        [needsPrefix, prefixEnd(needsPrefix)],
+        [standingsPrefix, prefixEnd(standingsPrefix)],
+      ] as const;
+      const stops = watched.map(([from, end]) =>
+        watchAlways(store, from, end, { events: all, skipped: all }),
+      );
+      const stopReports = watchClaimRecords(store, (namespace) =>
+        concerned(namespace === undefined ? allKeys(view) : [workKey(namespace, PLACEMENT_NAME)]),
+      );
+      return () => [...stops, stopReports].forEach((stop) => stop());
+    },
+    allKeys,
+    reconcile: (view, key, { nowMs }) => reconcile(view, store.view, key, nowMs),
+  };
+};

@@ -1,0 +1,95 @@
+// What one zone tells another: which namespaces, and which keys of them. Pure.
+
+import { prefixEnd } from '../../../../consensus/index.ts';
+import type { KeyValue, RangeOptions, StoreView } from '../../../../consensus/index.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import { parseStoreKey, storeKey, storePrefix } from '../../../objects/store/object-keys.ts';
+import {
+  followedKinds,
+  isAuthored,
+  namespaceOf,
+  partOf,
+} from '../../../objects/federation/mirrored-kinds.ts';
+import { charterOf, sharingOf } from '../../../objects/federation/charter.ts';
+import { countsPrefix, sharesPrefix } from '../../../objects/federation/zone-records.ts';
+import { findingKey, needsKey } from './mirror-conflict.ts';
+
+type Records = Pick<StoreView, 'get'>;
+
+/** Whether both this zone and that one have the namespace. */
+export function isSharedWith(view: Records, namespace: string, zone: string): boolean {
+  const sharing = sharingOf(view, namespace);
+  return sharing !== undefined && (sharing.home === zone || sharing.among.includes(zone));
+}
+
+/** The terms of the namespaces that both zones have. */
+export function sharedWith(view: Records, zone: string): ReadonlyMap<string, number> {
+  const shared = Object.entries(charterOf(view)?.namespaces ?? {})
+    .filter(([namespace]) => isSharedWith(view, namespace, zone))
+    .map(([namespace, { term }]) => [namespace, term] as const);
+  return new Map(shared);
+}
+
+const CONTENT_KINDS = followedKinds.filter((kind) => kind !== 'Namespace');
+
+/** What `self` says of a namespace whoever is its home: how much runs there, and what it could not follow. */
+const ownPrefixes = (self: string, namespace: string): readonly string[] => [
+  `${countsPrefix(self)}${namespace}/`,
+  findingKey(self, namespace),
+  needsKey(self, namespace),
+];
+
+/** All prefixes of what the zone `teller` may say of a namespace, in the order in which it should be written. */
+export const prefixesOf = (
+  teller: string,
+  namespace: string,
+  isHome: boolean,
+): readonly string[] => [
+  ...(isHome
+    ? [
+        storeKey({ kind: 'Namespace', namespace: '', name: namespace }),
+        ...CONTENT_KINDS.map((kind) => storePrefix(kind, namespace)),
+        `${sharesPrefix}${namespace}/`,
+      ]
+    : []),
+  ...ownPrefixes(teller, namespace),
+];
+
+/** The keys under a prefix, or the one key that it is. */
+export const rangeOf = (
+  view: Pick<StoreView, 'range'>,
+  prefix: string,
+  options: RangeOptions = {},
+): readonly KeyValue[] =>
+  view.range(prefix, prefix.endsWith('/') ? prefixEnd(prefix) : `${prefix}\0`, options).kvs;
+
+/** The namespace that a key is about, if the zone `teller` is the one that says what it holds. */
+export function namespaceTold(view: Records, teller: string, key: string): string | undefined {
+  const object = parseStoreKey(key);
+  if (object !== undefined) {
+    return partOf(object.kind) === 'own' ? undefined : sharedBy(view, namespaceOf(object), teller);
+  }
+  const shares = partAfter(key, sharesPrefix);
+  if (shares !== undefined) return sharedBy(view, shares, teller);
+  const own = [countsPrefix(teller), findingKey(teller, ''), needsKey(teller, '')]
+    .map((prefix) => partAfter(key, prefix))
+    .find((namespace) => namespace !== undefined);
+  return own !== undefined && isSharedWith(view, own, teller) ? own : undefined;
+}
+
+const partAfter = (key: string, prefix: string): string | undefined =>
+  key.startsWith(prefix) ? key.slice(prefix.length).split('/', 1)[0] : undefined;
+
+function sharedBy(view: Records, namespace: string, home: string): string | undefined {
+  return sharingOf(view, namespace)?.home === home ? namespace : undefined;
+}
+
+/** What others are told of this key now; undefined when it is gone, or each zone's own. */
+export function toldValue(
+  kv: KeyValue | undefined,
+  view: Pick<ObjectView, 'parsed'>,
+): KeyValue | undefined {
+  const kind = kv && parseStoreKey(kv.key)?.kind;
+  if (kv === undefined || kind === undefined) return kv;
+  return isAuthored(kind, view.parsed(kv)) ? kv : undefined;
+}

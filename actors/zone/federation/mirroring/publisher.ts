@@ -1,0 +1,191 @@
+// Tells another zone what changes in the namespaces that both have: one stream for each zone that follows this one.
+//
+//   log --watch--> keys that changed --value by then--> changes --> the other zone
+//
+// A key that changes often is told as it is at last. So a slow zone makes nobody wait, and nothing grows but a set of
+// keys, which has a limit.
+
+import type { KeyValue, Store } from '../../../../consensus/index.ts';
+import { epochOf, prefixEnd } from '../../../../consensus/index.ts';
+import type { Talk } from '../../../../mesh/index.ts';
+import { SkeinError, wait } from '../../../../runtime/index.ts';
+import type { Clock } from '../../../../runtime/index.ts';
+import { adoptsAt, PLACEMENT_NAME } from '../../../kinds/skein/placement.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import { parseStoreKey } from '../../../objects/store/object-keys.ts';
+import { isClosed } from '../../../objects/store/sealing/closed-secret.ts';
+import { SECRETS_PREFIX } from '../../../objects/store/sealing/sealing-store.ts';
+import { charterKey, ownZone, sharingOf } from '../../../objects/federation/charter.ts';
+import type { Asked, Change, Covered, Place, Told } from './change-stream.ts';
+import { asked } from './change-stream.ts';
+import { knownOf } from './former-home.ts';
+import { namespaceTold, prefixesOf, rangeOf, sharedWith, toldValue } from './published-keys.ts';
+import { createWake } from './wakeup.ts';
+
+/** More changed keys are not remembered: all namespaces are listed again. */
+const CHANGED_LIMIT = 50_000;
+/** The keys of one part of a list. */
+const KEYS_LIMIT = 5_000;
+/** One message has at most so many changes, and ends once it is this long. */
+const CHANGES_LIMIT = 40;
+const MESSAGE_LENGTH_LIMIT = 256 * 1024;
+/** What changes again within this time is told once. */
+const PAUSE_MS = 20;
+/** A list is read with a quorum, which answers within this time. */
+const BARRIER_MS = 2_000;
+
+export interface TellerParts {
+  readonly store: Store;
+  readonly view: Pick<ObjectView, 'get' | 'parsed'>;
+  readonly clock: Clock;
+}
+
+const uidOf = (kv: KeyValue, view: Pick<ObjectView, 'parsed'>): string =>
+  parseStoreKey(kv.key) === undefined ? '' : (view.parsed(kv).metadata?.uid ?? '');
+
+/** Resolves when the other zone ends the stream. Errors: unavailable (no quorum, or no key for a Secret). */
+export async function tellZone(
+  parts: TellerParts,
+  zone: string,
+  talk: Talk,
+  from: { readonly place?: Place | undefined; readonly covered: Covered },
+): Promise<void> {
+  const { store, view, clock } = parts;
+  const records = store.view;
+  const { wake, asleep } = createWake();
+  const epoch = epochOf(records);
+  const self = ownZone(records) ?? '';
+  const isKnown = from.place?.epoch === epoch;
+  /** The namespaces that the other zone has whole, with their terms. */
+  const covered = new Map(
+    Object.entries(from.covered).flatMap(([namespace, [term, of]]) =>
+      isKnown && of === epoch ? [[namespace, term]] : [],
+    ),
+  );
+  const changed = new Set<string>();
+  let reached = isKnown ? from.place.revision : records.revision();
+  let ended: unknown;
+  /** Whether the log has forgotten changes that were not told. */
+  let isBehind = false;
+
+  const note = (key: string): void => {
+    if (changed.size < CHANGED_LIMIT) changed.add(key);
+    else covered.clear();
+  };
+  let stopWatch = (): void => undefined;
+  const watch = (): void => {
+    stopWatch = store.watch('/', prefixEnd('/'), reached, {
+      events: (revision, events) => {
+        reached = revision;
+        for (const { kv } of events) {
+          if (kv.key === charterKey) wake();
+          const namespace = namespaceTold(records, self, kv.key);
+          if (namespace === undefined || !covered.has(namespace)) continue;
+          note(kv.key);
+          wake();
+        }
+      },
+      ended: (reason) => {
+        if (reason === 'stopped') ended = new SkeinError('stopped', 'this peer closes');
+        else isBehind = true;
+        wake();
+      },
+    });
+  };
+
+  const say = (message: Told): Promise<void> => talk.say(message);
+
+  const list = async (namespace: string, term: number): Promise<void> => {
+    const current = await store.barrier(BARRIER_MS);
+    if (!current.ok) throw current.error;
+    const isHome = sharingOf(records, namespace)?.isHome === true;
+    const keys = prefixesOf(self, namespace, isHome)
+      .flatMap((prefix) => rangeOf(records, prefix))
+      .filter((kv) => toldValue(kv, view) !== undefined)
+      .map((kv) => [kv.key, kv.modRevision, uidOf(kv, view)] as [string, number, string]);
+    covered.set(namespace, term);
+    const placement = view.get('Placement', namespace, PLACEMENT_NAME);
+    const known = isHome ? knownOf(records, namespace, zone) : { known: 0 };
+    const about = { type: 'list', epoch, namespace, term, ...known } as const;
+    for (let at = 0; at === 0 || at < keys.length; at += KEYS_LIMIT) {
+      await say({
+        ...about,
+        isAdopting: adoptsAt(placement, zone),
+        keys: keys.slice(at, at + KEYS_LIMIT),
+        isLast: at + KEYS_LIMIT >= keys.length,
+      });
+    }
+  };
+
+  const changeOf = (key: string): Change => {
+    const kv = toldValue(records.get(key), view);
+    if (kv === undefined) return { key, revision: records.revision() };
+    if (key.startsWith(SECRETS_PREFIX) && isClosed(view.parsed(kv))) {
+      throw new SkeinError('unavailable', 'this peer cannot open Secrets now: ask another one');
+    }
+    return { key, revision: kv.modRevision, value: kv.value };
+  };
+
+  const tellChanges = async (): Promise<void> => {
+    const upTo = reached;
+    const keys = [...changed];
+    changed.clear();
+    let message: Change[] = [];
+    let length = 0;
+    for (const key of keys) {
+      const next = changeOf(key);
+      message.push(next);
+      length += next.value?.length ?? 0;
+      if (message.length < CHANGES_LIMIT && length < MESSAGE_LENGTH_LIMIT) continue;
+      await say({ type: 'changes', epoch, changes: message });
+      message = [];
+      length = 0;
+    }
+    await say({ type: 'changes', epoch, changes: message, reached: upTo });
+  };
+
+  const hear = async (): Promise<void> => {
+    for await (const request of talk.hear<Asked>(asked)) {
+      if (request.type === 'list') covered.delete(request.namespace);
+      else
+        for (const key of request.keys)
+          if (namespaceTold(records, self, key) !== undefined) note(key);
+      wake();
+    }
+  };
+
+  watch();
+  hear().then(
+    () => {
+      ended = 'heard';
+      wake();
+    },
+    (error: unknown) => {
+      ended = error;
+      wake();
+    },
+  );
+  try {
+    while (ended === undefined) {
+      if (isBehind) {
+        isBehind = false;
+        // What was missed is found in the lists.
+        covered.clear();
+        reached = records.revision();
+        watch();
+      }
+      const shared = sharedWith(records, zone);
+      for (const namespace of covered.keys()) if (!shared.has(namespace)) covered.delete(namespace);
+      for (const [namespace, term] of shared) {
+        if (covered.get(namespace) !== term) await list(namespace, term);
+      }
+      if (changed.size > 0) {
+        await tellChanges();
+        await wait(clock, PAUSE_MS);
+      } else if (ended === undefined) await asleep();
+    }
+    if (ended instanceof Error) throw ended;
+  } finally {
+    stopWatch();
+  }
+}

@@ -1,0 +1,47 @@
+// Detects that a restored or recovered home zone would roll back what this zone has mirrored. Pure.
+//
+// Revisions of two epochs cannot be compared, so the contents are.
+
+import type { StoreView } from '../../../../consensus/index.ts';
+import type { KubernetesObject } from '../../../kinds/kinds.ts';
+import { sameValue } from '../../../kinds/rules/field-rules.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import { PENDING_RESTORE } from '../../../objects/storage/pending-restore.ts';
+import { parseStoreKey } from '../../../objects/store/object-keys.ts';
+import { charterOf, sharingOf } from '../../../objects/federation/charter.ts';
+import { readOrigin } from '../../../objects/federation/mirror-origins.ts';
+import { copyOf } from './mirrored-object.ts';
+import type { Change } from './change-stream.ts';
+import { findingOf } from './mirror-conflict.ts';
+import { workOf } from './unreplicated-writes.ts';
+
+/** A restore itself marks claims, which changes nothing that a user wrote. */
+function contentOf(object: KubernetesObject): object {
+  const { [PENDING_RESTORE]: _mark, ...annotations } = object.metadata?.annotations ?? {};
+  return workOf({ ...object, metadata: { ...object.metadata, annotations } });
+}
+
+/** Whether the change would create, delete or edit an object here. A new status is no edit. */
+export function altersObject(view: ObjectView, records: StoreView, change: Change): boolean {
+  const key = parseStoreKey(change.key);
+  if (key === undefined) return false;
+  const present: KubernetesObject | undefined = view.get(key.kind, key.namespace, key.name);
+  const origin = readOrigin(records, change.key);
+  if (change.value === undefined) return present !== undefined && origin !== undefined;
+  if (present === undefined) return true;
+  const incoming = JSON.parse(change.value) as KubernetesObject;
+  if (origin !== undefined && incoming.metadata?.uid !== (origin.uid ?? present.metadata?.uid)) {
+    return true;
+  }
+  const mirror = copyOf(key.kind, incoming, present);
+  return typeof mirror !== 'string' && !sameValue(contentOf(mirror), contentOf(present));
+}
+
+/** The zones that wait for a decision, as far as this one knows. */
+export const pendingRollbacks = (records: StoreView) =>
+  Object.keys(charterOf(records)?.namespaces ?? {}).flatMap((namespace) => {
+    const { among = [], home = '' } = sharingOf(records, namespace) ?? {};
+    return among
+      .filter((zone) => findingOf(records, zone, namespace)?.isRollback === true)
+      .map((zone) => ({ namespace, home, zone }));
+  });

@@ -1,0 +1,189 @@
+// The duty that asks for the namespaces with a Placement in the charter, and gives them back without one.
+
+import { z } from 'zod';
+import { epochKey, epochOf, prefixEnd } from '../../../../consensus/index.ts';
+import type { Store } from '../../../../consensus/index.ts';
+import { askZone } from '../../../../mesh/index.ts';
+import type { Ties } from '../../../../mesh/index.ts';
+import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import type { Actor, Context, Result } from '../../../../runtime/index.ts';
+import type { Objects } from '../../../objects/objects.ts';
+import {
+  charterKey,
+  charterOf,
+  ownZone,
+  zonesPrefix,
+} from '../../../objects/federation/charter.ts';
+import type { CharterDesk } from '../../../objects/federation/charter.ts';
+import { originsPrefix } from '../../../objects/federation/mirror-origins.ts';
+import { watchAlways } from '../../../objects/store/resumable-watch.ts';
+import type { DutyDefinition, Fence } from '../../duties/duty.ts';
+import { WORK_SUPERVISION, workName } from '../../duties/duty.ts';
+import { whileTied } from '../while-federated.ts';
+import type { FollowHeader } from './change-stream.ts';
+import { droppedBy, spreadIn, spreadOf } from './spreading.ts';
+
+const SPREADING_DUTY = 'spreading';
+/** What could not be changed, or waits for another zone, is looked at again after this time. */
+const AGAIN_MS = 5_000;
+const ANSWER_MS = 2_000;
+
+export interface SpreadingParts {
+  readonly store: Store;
+  readonly objects: Objects;
+  readonly charter: CharterDesk;
+  readonly ties: Pick<Ties, 'open'>;
+}
+
+interface SpreadingArguments extends SpreadingParts {
+  readonly fence: Fence;
+}
+
+type SpreadingMessage =
+  | { readonly type: 'look' }
+  | { readonly type: 'done'; readonly outcome: Result<boolean> };
+
+interface SpreadingState extends SpreadingArguments {
+  isBusy: boolean;
+  /** Whether something changed while it was busy. */
+  isStale: boolean;
+  readonly unsubscribe: () => void;
+}
+
+type Doing = Context<SpreadingMessage>;
+
+const LOOK: SpreadingMessage = { type: 'look' };
+
+/** What runs in a zone says when it may leave. */
+const isCount = (key: string): boolean => key.startsWith(`${zonesPrefix}counts/`);
+
+const endsOrigin = (type: string, key: string): boolean =>
+  type === 'delete' && key.startsWith(originsPrefix);
+
+/** Whether that zone has seen that the namespace is gone, and which epoch of this zone it mirrors. */
+async function askMirror(parts: SpreadingParts, zone: string, namespace: string, ctx: Doing) {
+  const ask: FollowHeader = { type: 'lacks', namespace };
+  const answer = z.object({ has: z.boolean(), epoch: z.number().optional() });
+  const said = await askZone(parts.ties, ctx.clock, {
+    zone,
+    service: 'follow',
+    ask,
+    answer,
+    withinMs: ANSWER_MS,
+  });
+  return said.ok ? said.value : undefined;
+}
+
+/** After a restore the Placement may be outdated, so no zone loses the namespace before it follows the new epoch. */
+async function mayDrop(
+  parts: SpreadingParts,
+  zones: readonly string[],
+  namespace: string,
+  ctx: Doing,
+): Promise<boolean> {
+  const { view } = parts.store;
+  if (view.get(epochKey) === undefined) return true;
+  const mirrors = await Promise.all(zones.map((zone) => askMirror(parts, zone, namespace, ctx)));
+  const epoch = epochOf(view);
+  return mirrors.every((mirror) => mirror !== undefined && (mirror.epoch ?? epoch) === epoch);
+}
+
+/** One step for one namespace. Resolves with true when there is more to do later. */
+async function spread(
+  parts: SpreadingParts,
+  namespace: string,
+  ctx: Doing,
+): Promise<Result<boolean>> {
+  const { store, objects, charter } = parts;
+  const step = spreadOf(objects.view, store.view, namespace);
+  if (step.type === 'done') return ok(false);
+  if (step.type === 'wait') {
+    const mirrors = await Promise.all(
+      step.for.map((zone) => askMirror(parts, zone, namespace, ctx)),
+    );
+    if (!mirrors.every((mirror) => mirror?.has === true)) return ok(true);
+  } else if (!(await mayDrop(parts, droppedBy(store.view, namespace, step), namespace, ctx))) {
+    return ok(true);
+  }
+  const change = step.type === 'wait' ? ({ type: 'end' } as const) : step;
+  const changed = await charter.change((base) => {
+    const self = ownZone(store.view);
+    if (self === undefined) return failed(new SkeinError('conflict', 'this zone has no name yet'));
+    const known = base.namespaces[namespace];
+    if (known !== undefined && known.home !== self) {
+      const sentence = `the namespace ${namespace} is written in zone ${known.home} already`;
+      return failed(new SkeinError('conflict', sentence));
+    }
+    return ok(spreadIn(base, namespace, self, change));
+  });
+  return changed.ok ? ok(false) : changed;
+}
+
+/** The namespaces that have a Placement, and those that had one. */
+function concerned({ store, objects }: SpreadingParts): readonly string[] {
+  const placed = objects.view.list('Placement').map(({ metadata }) => metadata?.namespace ?? '');
+  return [...new Set([...placed, ...Object.keys(charterOf(store.view)?.namespaces ?? {})])];
+}
+
+async function spreadAll(parts: SpreadingParts, ctx: Doing): Promise<boolean> {
+  let isLeft = false;
+  for (const namespace of concerned(parts)) {
+    const done = await spread(parts, namespace, ctx);
+    if (!done.ok) ctx.log.warn('a namespace is not spread', { namespace, why: done.error.message });
+    isLeft ||= !done.ok || done.value;
+  }
+  return isLeft;
+}
+
+function look(state: SpreadingState, ctx: Doing): void {
+  state.isStale = state.isBusy;
+  if (state.isBusy) return;
+  state.isBusy = true;
+  ctx.run(
+    () => spreadAll(state, ctx),
+    (outcome) => ({ type: 'done', outcome }),
+  );
+}
+
+const spreadingActor: Actor<SpreadingMessage, SpreadingState, SpreadingArguments> = {
+  start: (args, ctx) => {
+    const { store, objects } = args;
+    const tell = (): void => ctx.self.tell(LOOK);
+    const stops = [
+      objects.view.watch(['Placement', 'Namespace', 'PersistentVolumeClaim'], tell),
+      watchAlways(store, zonesPrefix, prefixEnd(zonesPrefix), {
+        events: (events) => {
+          if (
+            events.some(
+              ({ type, kv }) =>
+                kv.key === charterKey || isCount(kv.key) || endsOrigin(type, kv.key),
+            )
+          )
+            tell();
+        },
+        skipped: tell,
+      }),
+    ];
+    tell();
+    const unsubscribe = (): void => stops.forEach((stop) => stop());
+    return { ...args, isBusy: false, isStale: false, unsubscribe };
+  },
+  receive: (state, message, ctx) => {
+    if (message.type === 'done') {
+      state.isBusy = false;
+      const isLeft = !message.outcome.ok || message.outcome.value;
+      if (state.isStale) look(state, ctx);
+      else if (isLeft) ctx.after('look', AGAIN_MS, LOOK);
+    } else look(state, ctx);
+    return state;
+  },
+  stopped: ({ unsubscribe }) => unsubscribe(),
+};
+
+export const spreadingDuty = (parts: SpreadingParts): DutyDefinition => ({
+  name: SPREADING_DUTY,
+  writes: {},
+  need: whileTied(parts.store),
+  spawn: (spawn, fence) =>
+    spawn(workName(SPREADING_DUTY, fence), spreadingActor, { ...parts, fence }, WORK_SUPERVISION),
+});

@@ -1,0 +1,164 @@
+// What the Placement of a namespace asks of the charter. Pure.
+//
+//   Placement --> the namespace is shared by its home with these zones
+//   a zone that is not wanted any more leaves once nothing of the namespace runs there, and it has no data in use
+//   no Placement --> all others leave, and then the namespace is this zone's own again
+
+import type { Job } from 'kubernetes-types/batch/v1.d.ts';
+import { prefixEnd } from '../../../../consensus/index.ts';
+import type { StoreView } from '../../../../consensus/index.ts';
+import { isConditionTrue } from '../../../kinds/meta/conditions.ts';
+import { PLACEMENT_NAME } from '../../../kinds/skein/placement.ts';
+import { isEnding } from '../../../objects/finalizers.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import { storeKey } from '../../../objects/store/object-keys.ts';
+import { RUNS_ONCE } from '../../../objects/federation/mirrored-kinds.ts';
+import { charterOf, ownZone, sharingOf } from '../../../objects/federation/charter.ts';
+import type { Charter, SharedNamespace } from '../../../objects/federation/charter.ts';
+import { chosenZones } from '../../../objects/federation/claim-zones.ts';
+import { readOrigin, runsElsewhere } from '../../../objects/federation/mirror-origins.ts';
+import { reportsPrefix } from '../../../objects/federation/volume-reports.ts';
+import type { VolumeReport } from '../../../objects/federation/volume-reports.ts';
+import { countsPrefix } from '../../../objects/federation/zone-records.ts';
+import type { Counts } from '../../../objects/federation/zone-records.ts';
+
+export type Spread =
+  /** The charter is as it should be. */
+  | { readonly type: 'done' }
+  /** Only these zones are to have it; `all` includes those that join later. */
+  | {
+      readonly type: 'share';
+      readonly zones: readonly string[] | 'all';
+      readonly leaving: readonly string[];
+    }
+  /** Only the home has it. */
+  | { readonly type: 'end' }
+  /** The namespace is gone. These have to learn it first. */
+  | { readonly type: 'wait'; readonly for: readonly string[] };
+
+const DONE: Spread = { type: 'done' };
+
+/** The zones that the Placement names and the charter knows, with this one, which writes the namespace. */
+function wantedOf(
+  view: ObjectView,
+  namespace: string,
+  charter: Charter,
+  self: string,
+): readonly string[] | 'all' {
+  const placement = view.get('Placement', namespace, PLACEMENT_NAME);
+  if (placement === undefined || isEnding(placement)) return [self];
+  const { zones } = placement.spec ?? {};
+  if (zones === undefined) return 'all';
+  const known = Object.keys(charter.zones).filter((zone) => zones.includes(zone));
+  return [...new Set([...known, self])].sort();
+}
+
+/** Whether copies of Deployments run in that zone, as far as it told. */
+function runsIn(records: StoreView, zone: string, namespace: string): boolean {
+  const prefix = `${countsPrefix(zone)}${namespace}/deployments/`;
+  return records
+    .range(prefix, prefixEnd(prefix))
+    .kvs.some(({ value }) => (JSON.parse(value) as Counts).replicas > 0);
+}
+
+/** Whether that zone has the volume of a claim that still exists, and for which the user has chosen no other zone. */
+function hasDataIn(view: ObjectView, records: StoreView, zone: string, namespace: string): boolean {
+  const prefix = reportsPrefix(zone, namespace);
+  return records.range(prefix, prefixEnd(prefix)).kvs.some(({ key, value }) => {
+    if (!(JSON.parse(value) as VolumeReport).hasVolume) return false;
+    // The claims of a StatefulSet are only in the zone that runs it.
+    const claim = view.get('PersistentVolumeClaim', namespace, key.slice(prefix.length));
+    const chosen = claim === undefined ? [] : chosenZones(records, claim);
+    return chosen.length === 0 || chosen.includes(zone);
+  });
+}
+
+const isJobFinished = ({ status }: Job): boolean =>
+  ['Complete', 'Failed'].some((type) => isConditionTrue(status?.conditions, type));
+
+/** Whether that zone, as an earlier home, still runs something that no other zone may start. */
+const runsOnceIn = (
+  view: ObjectView,
+  records: StoreView,
+  zone: string,
+  namespace: string,
+): boolean =>
+  [...RUNS_ONCE].some((kind) =>
+    view.list(kind, namespace).some((object) => {
+      const key = { kind, namespace, name: object.metadata?.name ?? '' };
+      const isFinished = kind === 'Job' && isJobFinished(object as Job);
+      return (
+        !isFinished &&
+        runsElsewhere(records, key) &&
+        readOrigin(records, storeKey(key))?.home === zone
+      );
+    }),
+  );
+
+const zonesOf = (charter: Charter, shared: SharedNamespace): readonly string[] =>
+  shared.zones ?? Object.keys(charter.zones);
+
+export function spreadOf(view: ObjectView, records: StoreView, namespace: string): Spread {
+  const [charter, self] = [charterOf(records), ownZone(records)];
+  if (charter === undefined || self === undefined) return DONE;
+  const shared = Object.hasOwn(charter.namespaces, namespace)
+    ? charter.namespaces[namespace]
+    : undefined;
+  const wanted = wantedOf(view, namespace, charter, self);
+  const isAlone = wanted !== 'all' && wanted.every((zone) => zone === self);
+  if (shared === undefined) {
+    // The mirror of a Placement is about to be deleted here, and must not make this zone the home.
+    const placement = storeKey({ kind: 'Placement', namespace, name: PLACEMENT_NAME });
+    const isMirror = readOrigin(records, placement) !== undefined;
+    return isAlone || isMirror ? DONE : { type: 'share', zones: wanted, leaving: [] };
+  }
+  if (shared.home !== self) return DONE;
+  const others = zonesOf(charter, shared).filter((zone) => zone !== self);
+  if (view.get('Namespace', '', namespace) === undefined) {
+    return others.length === 0 ? { type: 'end' } : { type: 'wait', for: others };
+  }
+  const leaving = wanted === 'all' ? [] : others.filter((zone) => !wanted.includes(zone));
+  const busy = leaving.filter(
+    (zone) =>
+      runsIn(records, zone, namespace) ||
+      runsOnceIn(view, records, zone, namespace) ||
+      hasDataIn(view, records, zone, namespace),
+  );
+  const next = wanted === 'all' ? wanted : [...new Set([...wanted, ...busy])].sort();
+  if (isAlone && busy.length === 0) return { type: 'end' };
+  const known = shared.zones === undefined ? 'all' : [...shared.zones].sort();
+  const isSame = String(known) === String(next) && String(shared.leaving ?? []) === String(busy);
+  if (!isSame) return { type: 'share', zones: next, leaving: busy };
+  return DONE;
+}
+
+/** The zones that have the namespace now, and that this step removes or begins to remove. */
+export function droppedBy(
+  records: StoreView,
+  namespace: string,
+  spread: Spread,
+): readonly string[] {
+  const { among = [], self } = sharingOf(records, namespace) ?? {};
+  const stays = (zone: string): boolean =>
+    spread.type === 'share' &&
+    (spread.zones === 'all' || spread.zones.includes(zone)) &&
+    !spread.leaving.includes(zone);
+  return among.filter((zone) => zone !== self && !stays(zone));
+}
+
+/** The next charter. */
+export function spreadIn(
+  charter: Charter,
+  namespace: string,
+  self: string,
+  spread: Spread,
+): Charter {
+  const { [namespace]: known, ...others } = charter.namespaces;
+  if (spread.type === 'end') return { ...charter, namespaces: others };
+  if (spread.type !== 'share') return charter;
+  const { home, term } = known ?? { home: self, term: charter.version + 1 };
+  const zones = spread.zones === 'all' ? {} : { zones: spread.zones };
+  const leaving = spread.leaving.length === 0 ? {} : { leaving: spread.leaving };
+  const shared = { home, term, ...zones, ...leaving };
+  return { ...charter, namespaces: { ...others, [namespace]: shared } };
+}

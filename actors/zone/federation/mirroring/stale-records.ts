@@ -1,0 +1,46 @@
+// Finds the records about namespaces that are no longer shared, and about zones that no longer have a namespace. Pure.
+//
+// Their keys are names, so they would otherwise apply to a namespace that is shared again later.
+
+import type { StoreView } from '../../../../consensus/index.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import { charterOf, ownZone, sharingOf } from '../../../objects/federation/charter.ts';
+import { coveredPrefix } from '../../../objects/federation/home-zone.ts';
+import { reportsPrefix } from '../../../objects/federation/volume-reports.ts';
+import { ALL_COUNTS_PREFIX, sharesPrefix } from '../../../objects/federation/zone-records.ts';
+import type { Change } from './change-stream.ts';
+import { acceptedPrefix, findingsPrefix, needsPrefix } from './mirror-conflict.ts';
+import { coveredOf } from './stream-cursor.ts';
+import { takenPrefix } from './former-home.ts';
+import { isSharedWith, rangeOf } from './published-keys.ts';
+
+/** The next segment of these keys is a namespace. */
+const BY_NAMESPACE = [sharesPrefix, takenPrefix, acceptedPrefix];
+/** The next segments of these keys are a zone and a namespace. */
+const BY_ZONE = [ALL_COUNTS_PREFIX, findingsPrefix, needsPrefix];
+
+export function staleRecords(view: ObjectView, records: StoreView): readonly Change[] {
+  const { zones = {} } = charterOf(records) ?? {};
+  const self = ownZone(records) ?? '';
+  const under = (prefix: string): readonly { key: string; path: string[] }[] =>
+    rangeOf(records, prefix).map(({ key }) => ({ key, path: key.slice(prefix.length).split('/') }));
+  /** After a zone was removed, its reports keep workloads from starting without the data that it has. */
+  const isLastReport = (key: string, zone: string, namespace: string): boolean =>
+    key.startsWith(reportsPrefix(zone, namespace)) &&
+    !(Object.hasOwn(zones, zone) && Object.hasOwn(zones, self)) &&
+    view.get('Namespace', '', namespace) !== undefined;
+  const stale = [
+    ...BY_NAMESPACE.flatMap(under).filter(({ path }) => sharingOf(records, path[0]!) === undefined),
+    ...BY_ZONE.flatMap(under).filter(
+      ({ key, path: [zone = '', namespace = ''] }) =>
+        !isSharedWith(records, namespace, zone) && !isLastReport(key, zone, namespace),
+    ),
+  ];
+  const covered = under(coveredPrefix).flatMap(({ key, path: [zone = ''] }): readonly Change[] => {
+    const all = Object.entries(coveredOf(records, zone));
+    const shared = all.filter(([namespace]) => isSharedWith(records, namespace, zone));
+    const value = JSON.stringify(Object.fromEntries(shared));
+    return shared.length === all.length ? [] : [{ key, revision: 0, value }];
+  });
+  return [...covered, ...stale.map(({ key }) => ({ key, revision: 0 }))];
+}

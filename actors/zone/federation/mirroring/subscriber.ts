@@ -1,0 +1,264 @@
+// Follows one other zone for as long as a stream to it lasts.
+//
+//   list --> this zone has its own objects there: hold the namespace, and ask for the list again later
+//        --> want what is new or other --> changes --> all here: delete what the list lacks; now it is covered
+//        --> the home was restored: compare all contents first, and hold the namespace if they differ
+//   changes --> written at once, with the place in the feed
+
+import type { Talk } from '../../../../mesh/index.ts';
+import type { Logger, Timer } from '../../../../runtime/index.ts';
+import { prefixEnd } from '../../../../consensus/index.ts';
+import { PLACEMENT_NAME } from '../../../kinds/skein/placement.ts';
+import { storeKey } from '../../../objects/store/object-keys.ts';
+import { ownZone, sharingOf } from '../../../objects/federation/charter.ts';
+import { ALL_COUNTS_PREFIX } from '../../../objects/federation/zone-records.ts';
+import { compare } from './comparison.ts';
+import type { Comparison } from './comparison.ts';
+import type { Asked, Change, Covered, Place, Told } from './change-stream.ts';
+import { told } from './change-stream.ts';
+import { acceptedKey, acceptedPrefix, findingChange } from './mirror-conflict.ts';
+import type { Found } from './mirror-conflict.ts';
+import { coveredOf, coveredPut, placeOf, placePut } from './stream-cursor.ts';
+import { formerOriginals, lastKnown } from './former-home.ts';
+import { lateEdits } from './unreplicated-writes.ts';
+import { writeLateEdits } from './write-replay.ts';
+import type { WriteLate } from './write-replay.ts';
+import { altersObject } from './rollback.ts';
+import { isSharedWith, namespaceTold, rangeOf } from './published-keys.ts';
+import type { WriterParts } from './mirror-writer.ts';
+import { createWriter } from './mirror-writer.ts';
+
+/** What could not be written is asked for again after this time. */
+const AGAIN_MS = 15_000;
+/** The keys in one request. */
+const KEYS_LIMIT = 5_000;
+
+export interface FollowerParts extends WriterParts {
+  readonly writeLate: WriteLate;
+  readonly log: Logger;
+}
+
+/** A namespace of which the list is known, and some objects are under way. */
+interface Arriving extends Pick<Comparison, 'lacking' | 'isBraked' | 'unknown'> {
+  readonly term: number;
+  readonly epoch: number;
+  readonly missing: Set<string>;
+  readonly refused: Map<string, string>;
+  /** If they may be older than the mirrors: the changes so far, which are not written until all are compared. */
+  readonly withheld: Map<string, Change> | undefined;
+}
+
+type List = Extract<Told, { type: 'list' }>;
+type Changes = Extract<Told, { type: 'changes' }>;
+
+/** Resolves when the other zone ends the stream, and rejects when it breaks or nothing can be written. */
+export async function followZone(parts: FollowerParts, zone: string, talk: Talk): Promise<void> {
+  const { store, objects, clock, log } = parts;
+  const records = store.view;
+  const write = createWriter(parts);
+  const self = ownZone(records) ?? '';
+  let place: Place | undefined = placeOf(records, zone);
+  const covered = new Map(Object.entries(coveredOf(records, zone)));
+  const lists = new Map<string, Map<string, { revision: number; uid: string }>>();
+  const arriving = new Map<string, Arriving>();
+  const held = new Set<string>();
+  /** The namespaces that the home would roll back. */
+  const frozen = new Set<string>();
+  const adopting = new Set<string>();
+  const timers = new Map<string, Timer>();
+
+  const ask = (request: Asked): Promise<void> => talk.say(request);
+  const askAgain = (namespace: string, afterMs = AGAIN_MS): void => {
+    timers.get(namespace)?.cancel();
+    // A stream that has broken ends the loop below.
+    const again = (): void => void ask({ type: 'list', namespace }).catch(() => undefined);
+    timers.set(namespace, clock.setTimer(afterMs, again));
+  };
+
+  const writeHere = async (changes: readonly Change[]): Promise<void> => {
+    await write.changes({ teller: zone, changes, last: [], isAdopting: () => false });
+  };
+  const keepCovered = (): Promise<void> => {
+    const now: Covered = Object.fromEntries([...covered].sort(([a], [b]) => (a < b ? -1 : 1)));
+    const puts = coveredPut(records, zone, now);
+    const isNews = puts.length > 0 && place !== undefined;
+    return write.records(isNews ? [...puts, placePut(zone, place!)] : puts);
+  };
+  const setCovered = (namespace: string, term: number, epoch: number): Promise<void> => {
+    covered.set(namespace, [term, epoch]);
+    return keepCovered();
+  };
+
+  const report = async (namespace: string, found: Found): Promise<void> => {
+    const change = findingChange(self, namespace, found);
+    if (records.get(change.key)?.value === change.value) return;
+    await writeHere([change]);
+    if (change.value === undefined) return;
+    log.warn('a namespace is not followed whole', { namespace, zone, why: change.value });
+  };
+
+  /** Writes the withheld changes, unless they would roll something back. Resolves with whether it did. */
+  const review = async (namespace: string, list: Arriving): Promise<boolean> => {
+    const changes = [...(list.withheld?.values() ?? [])];
+    const altered = [...changes, ...list.lacking.map((key) => ({ key, revision: 0 }))]
+      .filter((change) => altersObject(objects.view, records, change))
+      .map(({ key }) => key);
+    if (altered.length > 0) {
+      await report(namespace, { lacking: altered, isRollback: true });
+      askAgain(namespace);
+      return false;
+    }
+    frozen.delete(namespace);
+    const isAdopting = (): boolean => adopting.has(namespace);
+    const refused = await write.changes({ teller: zone, changes, last: [], isAdopting });
+    refused.forEach((why, key) => list.refused.set(key, why));
+    return true;
+  };
+
+  /** Everything that was wanted has come. */
+  const finish = async (namespace: string, list: Arriving): Promise<void> => {
+    arriving.delete(namespace);
+    if (list.withheld !== undefined && !(await review(namespace, list))) return;
+    const { lacking, isBraked, refused, unknown, term, epoch } = list;
+    const isAccepted = records.get(acceptedKey(namespace)) !== undefined;
+    const left = isBraked && !isAccepted ? lacking : [];
+    const gone = [
+      ...(left.length > 0 ? [] : lacking),
+      ...(isAccepted ? [acceptedKey(namespace)] : []),
+    ];
+    await writeHere(gone.map((key) => ({ key, revision: 0 })));
+    await report(namespace, { refused, unknown, lacking: left });
+    if (refused.size === 0 && left.length === 0) await setCovered(namespace, term, epoch);
+    else if (refused.size > 0) {
+      // The new epoch is accepted, although something is still missing.
+      if (left.length === 0 && covered.has(namespace)) await setCovered(namespace, 0, epoch);
+      askAgain(namespace);
+    }
+    const about = { namespace, home: zone };
+    await writeHere(await writeLateEdits(objects.view, records, about, parts.writeLate));
+  };
+
+  const listed = async (message: List): Promise<void> => {
+    const { namespace, term, epoch, keys, isLast, isAdopting } = message;
+    const list = lists.get(namespace) ?? new Map<string, { revision: number; uid: string }>();
+    for (const [key, revision, uid] of keys) list.set(key, { revision, uid });
+    lists.set(namespace, list);
+    if (!isLast) return;
+    lists.delete(namespace);
+    const sharing = sharingOf(records, namespace);
+    // Whoever of the two knows the older charter learns the newer one, and then there is another list.
+    if (sharing?.term !== term || !isSharedWith(records, namespace, zone)) return;
+    if (isAdopting) adopting.add(namespace);
+    else adopting.delete(namespace);
+    if (message.known > 0) {
+      const known = lastKnown(records, message);
+      const takeover = { namespace, home: zone, known, nowMs: clock.wallMs() };
+      const late = lateEdits(objects.view, records, takeover);
+      if (late.length > 0) {
+        const words = 'the new home of a namespace never saw what was written here last';
+        log.warn(words, {
+          namespace,
+          home: zone,
+          objects: late.length,
+          remedy: 'skein zones late',
+        });
+      }
+      const copies = formerOriginals(objects.view, records, namespace, zone, known);
+      await writeHere([...late, ...copies]);
+    }
+    const known = covered.get(namespace);
+    const isSameLog = known === undefined || known[1] === epoch;
+    const mayRollBack =
+      !isSameLog && sharing.home === zone && records.get(acceptedKey(namespace)) === undefined;
+    if (mayRollBack) frozen.add(namespace);
+    else frozen.delete(namespace);
+    const compared = compare(objects.view, records, {
+      teller: zone,
+      namespace,
+      isHome: sharing.home === zone,
+      keys: list,
+      isAdopting,
+      isSameLog,
+    });
+    const { conflicts, wanted } = compared;
+    if (conflicts.length > 0) {
+      held.add(namespace);
+      await report(namespace, { conflicts });
+      askAgain(namespace);
+      return;
+    }
+    held.delete(namespace);
+    const withheld = mayRollBack ? new Map<string, Change>() : undefined;
+    const missing = new Set(wanted);
+    const next = { ...compared, term, epoch, missing, refused: new Map(), withheld };
+    arriving.set(namespace, next);
+    if (wanted.length === 0) await finish(namespace, next);
+    for (let at = 0; at < wanted.length; at += KEYS_LIMIT) {
+      await ask({ type: 'want', keys: wanted.slice(at, at + KEYS_LIMIT) });
+    }
+  };
+
+  const changed = async ({ changes, epoch, reached }: Changes): Promise<void> => {
+    const about = changes.map((change) => ({
+      change,
+      namespace: namespaceTold(records, zone, change.key) ?? '',
+    }));
+    // Counts say what runs in the other zone, so Services need them meanwhile.
+    const isWithheld = ({ change, namespace }: (typeof about)[number]): boolean =>
+      frozen.has(namespace) && !change.key.startsWith(ALL_COUNTS_PREFIX);
+    for (const { change, namespace } of about.filter(isWithheld)) {
+      arriving.get(namespace)?.withheld?.set(change.key, change);
+    }
+    const taken = about.filter(
+      (one) => one.namespace !== '' && !held.has(one.namespace) && !isWithheld(one),
+    );
+    const next = reached === undefined ? place : { epoch, revision: reached };
+    const refused = await write.changes({
+      teller: zone,
+      changes: taken.map(({ change }) => change),
+      last: next === undefined || next === place ? [] : [placePut(zone, next)],
+      isAdopting: (namespace) => adopting.has(namespace),
+    });
+    place = next;
+    for (const { change, namespace } of about) {
+      const list = arriving.get(namespace);
+      const why = refused.get(change.key);
+      if (list !== undefined) {
+        list.missing.delete(change.key);
+        if (why === undefined) list.refused.delete(change.key);
+        else list.refused.set(change.key, why);
+        if (list.missing.size === 0) await finish(namespace, list);
+      } else if (why !== undefined) {
+        // The next list finds what is missing.
+        await setCovered(namespace, 0, epoch);
+        askAgain(namespace, 0);
+      } else if (held.has(namespace) && change.key === placementKey(namespace)) {
+        askAgain(namespace, 0);
+      }
+    }
+  };
+
+  const stop = store.watch(acceptedPrefix, prefixEnd(acceptedPrefix), records.revision(), {
+    events: (_revision, events) => {
+      for (const { type, kv } of events) {
+        if (type === 'put') askAgain(kv.key.slice(acceptedPrefix.length), 0);
+      }
+    },
+    ended: () => undefined,
+  });
+  // Somebody may have accepted while nobody followed.
+  for (const { key } of rangeOf(records, acceptedPrefix)) {
+    askAgain(key.slice(acceptedPrefix.length), 0);
+  }
+  try {
+    for await (const message of talk.hear<Told>(told)) {
+      await (message.type === 'list' ? listed(message) : changed(message));
+    }
+  } finally {
+    stop();
+    for (const timer of timers.values()) timer.cancel();
+  }
+}
+
+const placementKey = (namespace: string): string =>
+  storeKey({ kind: 'Placement', namespace, name: PLACEMENT_NAME });

@@ -1,0 +1,114 @@
+// What a home wrote that its successor never saw: kept when the old home returns, so that nothing is lost in silence.
+
+import type { KeyValue, StoreView } from '../../../../consensus/index.ts';
+import type { KindName, KubernetesObject } from '../../../kinds/kinds.ts';
+import { sameValue } from '../../../kinds/rules/field-rules.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import { isAuthored } from '../../../objects/federation/mirrored-kinds.ts';
+import { zonesPrefix } from '../../../objects/federation/charter.ts';
+import { readOrigin } from '../../../objects/federation/mirror-origins.ts';
+import type { Change } from './change-stream.ts';
+import { prefixesByKind } from './former-home.ts';
+import { rangeOf } from './published-keys.ts';
+
+/** Followed by the object's key in the store. */
+export const latePrefix = `${zonesPrefix}late`;
+
+/** They are kept for a week. */
+const KEPT_MS = 7 * 86_400_000;
+
+export interface LateEdit {
+  /** The zone that has written the namespace since. */
+  readonly home: string;
+  readonly foundAtMs: number;
+  /** The object as that zone knew it; absent when it was made later, or is too long ago. */
+  readonly before?: KubernetesObject | undefined;
+  /** As it was here; absent when it was deleted. */
+  readonly after?: KubernetesObject | undefined;
+  /** Why it was not done anew at the new home; absent until that was tried. */
+  readonly why?: string;
+}
+
+export interface Takeover {
+  readonly namespace: string;
+  readonly home: string;
+  /** How far the new home knew this zone's log. */
+  readonly known: number;
+  readonly nowMs: number;
+}
+
+/** The part that people write. */
+export function workOf(object: KubernetesObject): object {
+  const { metadata, status: _status, ...work } = object as KubernetesObject & { status?: unknown };
+  const {
+    resourceVersion: _at,
+    managedFields: _fields,
+    generation: _count,
+    ...named
+  } = metadata ?? {};
+  return { ...work, metadata: named };
+}
+
+/** Secrets are encrypted under their own keys only, so their data does not go into this record. */
+function shown(kind: KindName, object: KubernetesObject | undefined): KubernetesObject | undefined {
+  if (kind !== 'Secret' || object === undefined) return object;
+  const { data: _data, ...rest } = object as KubernetesObject & { data?: unknown };
+  return rest;
+}
+
+/** Undefined when the log does not go back so far. */
+function rangeAt(
+  records: StoreView,
+  prefix: string,
+  revision: number,
+): ReadonlyMap<string, KeyValue> | undefined {
+  try {
+    return new Map(rangeOf(records, prefix, { revision }).map((kv) => [kv.key, kv]));
+  } catch {
+    return undefined;
+  }
+}
+
+/** Call it before the objects become copies: these know nothing of it any more. */
+export function lateEdits(
+  view: ObjectView,
+  records: StoreView,
+  { namespace, home, known, nowMs }: Takeover,
+): readonly Change[] {
+  return prefixesByKind(namespace).flatMap(([kind, prefix]) => {
+    const isOurs = (kv: KeyValue): boolean =>
+      readOrigin(records, kv.key) === undefined && isAuthored(kind, view.parsed(kv));
+    const then = rangeAt(records, prefix, known);
+    const now = new Map(rangeOf(records, prefix).map((kv) => [kv.key, kv]));
+    const changed = [...now.values()].filter((kv) => kv.modRevision > known && isOurs(kv));
+    const deleted = [...(then?.values() ?? [])].filter((kv) => !now.has(kv.key) && isOurs(kv));
+    return [...changed, ...deleted].flatMap(({ key }) => {
+      const [old, next] = [then?.get(key), now.get(key)].map((kv) => kv && view.parsed(kv));
+      if (old !== undefined && next !== undefined && sameValue(workOf(old), workOf(next)))
+        return [];
+      // It was found before.
+      if (records.get(latePrefix + key) !== undefined) return [];
+      const edit: LateEdit = {
+        home,
+        foundAtMs: nowMs,
+        before: shown(kind, old),
+        after: shown(kind, next),
+      };
+      return [{ key: latePrefix + key, revision: 0, value: JSON.stringify(edit) }];
+    });
+  });
+}
+
+export const keptEdits = (
+  records: StoreView,
+): readonly (readonly [storeKey: string, edit: LateEdit])[] =>
+  rangeOf(records, `${latePrefix}/`).map(({ key, value }) => [
+    key.slice(latePrefix.length),
+    JSON.parse(value) as LateEdit,
+  ]);
+
+/** Those that nobody wanted in time. */
+export const forgottenEdits = (records: StoreView, nowMs: number): readonly Change[] =>
+  keptEdits(records)
+    .filter(([, { foundAtMs }]) => nowMs - foundAtMs > KEPT_MS)
+    .map(([key]) => ({ key: latePrefix + key, revision: 0 }));

@@ -1,0 +1,69 @@
+// Does the last edits of a lost home anew at its successor, where nobody changed the object since.
+//
+//   late edit --the new home still has what was there before--> written there, with its version as the condition
+//             '--somebody was faster, or may not--> kept for people, with the reason
+
+import type { Result } from '../../../../runtime/index.ts';
+import type { KubernetesObject, ObjectKey } from '../../../kinds/kinds.ts';
+import { sameValue } from '../../../kinds/rules/field-rules.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import { parseStoreKey } from '../../../objects/store/object-keys.ts';
+import { namespaceOf } from '../../../objects/federation/mirrored-kinds.ts';
+import { readOrigin } from '../../../objects/federation/mirror-origins.ts';
+import type { StoreView } from '../../../../consensus/index.ts';
+import type { Change } from './change-stream.ts';
+import { keptEdits, latePrefix, workOf } from './unreplicated-writes.ts';
+import type { LateEdit } from './unreplicated-writes.ts';
+
+export interface LateWrite {
+  readonly home: string;
+  readonly key: ObjectKey;
+  /** Undefined to delete it. */
+  readonly object: KubernetesObject | undefined;
+  /** The home's version and uid of it, on which the write depends. */
+  readonly revision: number;
+  readonly uid: string;
+}
+
+/** Asks a home for a write. Errors: unavailable and timeout may pass; others say why not. */
+export type WriteLate = (write: LateWrite) => Promise<Result<void>>;
+
+const MAY_PASS: readonly string[] = ['unavailable', 'timeout', 'overloaded'];
+
+export async function writeLateEdits(
+  view: ObjectView,
+  records: StoreView,
+  about: { readonly namespace: string; readonly home: string },
+  write: WriteLate,
+): Promise<readonly Change[]> {
+  const changes: Change[] = [];
+  for (const [at, edit] of keptEdits(records)) {
+    const key = parseStoreKey(at);
+    const isOpen = edit.why === undefined && edit.home === about.home && edit.before !== undefined;
+    if (key === undefined || !isOpen || namespaceOf(key) !== about.namespace) continue;
+    const why = await writeOne(view, records, at, key, edit, write);
+    if (why === 'later') continue;
+    const value = why === undefined ? {} : { value: JSON.stringify({ ...edit, why }) };
+    changes.push({ key: latePrefix + at, revision: 0, ...value });
+  }
+  return changes;
+}
+
+/** Undefined when it is done. */
+async function writeOne(
+  view: ObjectView,
+  records: StoreView,
+  at: string,
+  key: ObjectKey,
+  { home, before, after }: LateEdit,
+  write: WriteLate,
+): Promise<string | undefined> {
+  const present: KubernetesObject | undefined = view.get(key.kind, key.namespace, key.name);
+  const origin = readOrigin(records, at);
+  if (present === undefined || origin === undefined) return `${home} has deleted it`;
+  if (!sameValue(workOf(before!), workOf(present))) return `${home} has changed it since`;
+  const uid = origin.uid ?? present.metadata?.uid ?? '';
+  const done = await write({ home, key, object: after, revision: origin.revision, uid });
+  if (done.ok) return undefined;
+  return MAY_PASS.includes(done.error.code) ? 'later' : done.error.message;
+}

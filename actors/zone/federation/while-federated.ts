@@ -1,0 +1,11 @@
+// Duties of federation cost nothing in a zone that is tied to no other.
+
+import type { Store } from '../../../consensus/index.ts';
+import { charterKey } from '../../objects/federation/charter.ts';
+import type { DutyNeed } from '../duties/duty.ts';
+
+export const whileTied = ({ view, watch }: Pick<Store, 'view' | 'watch'>): DutyNeed => ({
+  exists: () => view.get(charterKey) !== undefined,
+  watch: (changed) =>
+    watch(charterKey, `${charterKey}\0`, view.revision(), { events: changed, ended: changed }),
+});

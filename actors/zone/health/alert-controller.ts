@@ -1,0 +1,165 @@
+// Makes alerts of what objects tell, once it has lasted, and ends them when all is well again.
+//
+//   change --> things that it concerns --> symptoms --lasted--> alert in the log --well for a while--> gone
+//                                            '--not yet--> looked at again when it will have
+//
+// How long something has lasted is read from the objects, so whoever takes this duty over goes on where it was.
+
+import type { Operation, StoreView } from '../../../consensus/index.ts';
+import { uidOfNamespace } from '../../objects/namespace-uid.ts';
+import type { ObjectView } from '../../objects/objects.ts';
+import type { RecordRule } from '../../objects/store/proposed-writes.ts';
+import { NO_PLAN } from '../duties/controller.ts';
+import type { Controller, Moment, Plan } from '../duties/controller.ts';
+import {
+  alertOf,
+  firingIn,
+  firingKey,
+  firingPrefix,
+  hasRoom,
+  idOf,
+  isOrphan,
+  parseAlert,
+} from './alert.ts';
+import type { Alert, Symptom, Thing } from './alert.ts';
+import { MACHINE_LOST } from './symptoms/machine-symptoms.ts';
+import { allThings, createSymptoms, LOOKED_AT, thingsOfChange } from './symptoms/symptoms.ts';
+
+export const ALERT_DUTY = 'alerts';
+/** What comes and goes is one alert: it ends when all was well for so long. */
+const WELL_MS = 120_000;
+/** What a machine's loss has brought about takes longer to mend. */
+const MACHINE_WELL_MS = 300_000;
+/** Times of objects are in whole seconds. */
+const LEAST_MS = 1_000;
+/** Timers count no further than some weeks. */
+const LONGEST_MS = 86_400_000;
+const FULL_MS = 60_000;
+
+const keyOf = ({ kind, namespace, name }: Thing): string => `${kind}/${namespace}/${name}`;
+
+function thingOf(key: string): Thing {
+  const [kind = '', namespace = '', name = ''] = key.split('/');
+  return { kind, namespace, name };
+}
+
+/** Nobody computes anything where nobody wants to know. */
+export const hasReceivers = (view: Pick<ObjectView, 'list'>): boolean =>
+  view.list('AlertReceiver').length > 0;
+
+export function alertController(records: Pick<StoreView, 'count' | 'get' | 'range'>): Controller {
+  const symptomsOf = createSymptoms();
+  /** When something was first seen that does not tell its age, and since when a thing is well, by key. */
+  const seenMs = new Map<string, number>();
+  const wellMs = new Map<string, number>();
+
+  const allKeys = (view: ObjectView): readonly string[] => {
+    const firing = [...firingIn(records).values()].filter(({ kind }) => isLookedAt(kind));
+    const things = hasReceivers(view) ? allThings(view) : [];
+    return [...new Set([...firing, ...things].map(keyOf))];
+  };
+
+  const reconcile = (view: ObjectView, key: string, { nowMs }: Moment): Plan => {
+    const thing = thingOf(key);
+    const recordKey = firingKey(idOf(thing));
+    const kv = records.get(recordKey);
+    const before = kv && parseAlert(kv);
+    const symptoms = hasReceivers(view) ? symptomsOf(thing, view, nowMs) : [];
+    const ages = agesOf(symptoms, key, seenMs, nowMs);
+    const lasting = symptoms.filter((one) => ages.get(one)! + one.afterMs <= nowMs);
+    // The same alert goes on while its reason does, whatever else comes.
+    const found = lasting.find(({ rule }) => rule === before?.rule) ?? lasting[0];
+    const write = (operation: Operation): Plan => ({
+      writes: [],
+      also: {
+        compare: [{ target: 'mod', key: recordKey, is: '=', to: kv?.modRevision ?? 0 }],
+        success: [operation],
+      },
+      requeueAfterMs: nextLook(symptoms, ages, nowMs),
+    });
+    if (before !== undefined && isOrphan(before, view)) {
+      // What is wrong in a new namespace of that name gets an alert of its own.
+      return { ...write({ type: 'delete', key: recordKey }), requeueAfterMs: LEAST_MS };
+    }
+    if (found === undefined) {
+      if (before === undefined) {
+        wellMs.delete(key);
+        return { ...NO_PLAN, requeueAfterMs: nextLook(symptoms, ages, nowMs) };
+      }
+      const sinceMs = wellMs.get(key) ?? nowMs;
+      wellMs.set(key, sinceMs);
+      const pauseMs = before.rule === MACHINE_LOST ? MACHINE_WELL_MS : WELL_MS;
+      const leftMs = sinceMs + pauseMs - nowMs;
+      if (leftMs > 0) return { ...NO_PLAN, requeueAfterMs: Math.max(leftMs, LEAST_MS) };
+      return write({ type: 'delete', key: recordKey });
+    }
+    wellMs.delete(key);
+    if (before?.rule === found.rule && before.severity === found.severity) {
+      return { ...NO_PLAN, requeueAfterMs: nextLook(symptoms, ages, nowMs) };
+    }
+    // Whoever makes many broken pods must not keep others from hearing of lost machines.
+    if (
+      before === undefined &&
+      thing.namespace !== '' &&
+      !hasRoom(records, thing.namespace, LOOKED_AT)
+    ) {
+      return { ...NO_PLAN, requeueAfterMs: FULL_MS };
+    }
+    const alert: Alert = {
+      ...alertOf(found, ages.get(found)!, before?.firedAtMs ?? nowMs),
+      ...(thing.namespace !== '' && { namespaceUid: uidOfNamespace(view, thing.namespace) }),
+    };
+    return write({ type: 'put', key: recordKey, value: JSON.stringify(alert) });
+  };
+
+  return {
+    name: ALERT_DUTY,
+    writes: {},
+    awaits: ['AlertReceiver'],
+    kinds: [...LOOKED_AT, 'AlertReceiver'],
+    keysOf: (change, view) => {
+      if (change.kind !== 'AlertReceiver') return thingsOfChange(change, view).map(keyOf);
+      const isSame = change.object !== undefined && change.previous !== undefined;
+      return isSame ? [] : allKeys(view);
+    },
+    allKeys,
+    reconcile,
+  };
+}
+
+const isLookedAt = (kind: string): boolean => (LOOKED_AT as readonly string[]).includes(kind);
+
+/** Since when each symptom lasts. What does not tell it counts from when it was first seen here. */
+function agesOf(
+  symptoms: readonly Symptom[],
+  key: string,
+  seenMs: Map<string, number>,
+  nowMs: number,
+): ReadonlyMap<Symptom, number> {
+  if (symptoms.every(({ sinceMs }) => sinceMs !== undefined)) seenMs.delete(key);
+  else if (!seenMs.has(key)) seenMs.set(key, nowMs);
+  return new Map(symptoms.map((one) => [one, one.sinceMs ?? seenMs.get(key)!]));
+}
+
+/** When time alone changes the picture: a symptom will have lasted, or is over. */
+function nextLook(
+  symptoms: readonly Symptom[],
+  ages: ReadonlyMap<Symptom, number>,
+  nowMs: number,
+): number | undefined {
+  const moments = symptoms.flatMap((one) => {
+    const dueMs = ages.get(one)! + one.afterMs;
+    return dueMs > nowMs ? [dueMs] : (one.untilMs ?? []);
+  });
+  if (moments.length === 0) return undefined;
+  return Math.min(LONGEST_MS, Math.max(LEAST_MS, Math.min(...moments) - nowMs));
+}
+
+/** Alerts are written by the duties that find what is wrong. */
+export const firingRule = (duties: readonly string[]): RecordRule => ({
+  prefix: firingPrefix,
+  refuse: (_record, { behalf }) =>
+    behalf?.type === 'duty' && duties.includes(behalf.duty)
+      ? undefined
+      : 'only the duties that find alerts write them',
+});

@@ -1,0 +1,34 @@
+// Lists all duties of this folder, for the peer to run, and who may write their records.
+
+import type { Store } from '../../../consensus/index.ts';
+import type { Objects } from '../../objects/objects.ts';
+import type { RecordRule } from '../../objects/store/proposed-writes.ts';
+import { controllerDuty } from '../duties/controller-actor.ts';
+import type { DutyDefinition } from '../duties/duty.ts';
+import { ALERT_DUTY, alertController, firingRule } from './alert-controller.ts';
+import { TELLING_DUTY, toldRule } from './delivery.ts';
+import type { TellingWork } from './delivery.ts';
+import { EXAMINATION_DUTY, examinationDuty } from './doctor-alerts-actor.ts';
+import type { Examine } from './doctor-alerts-actor.ts';
+import { silenceRule } from './silences.ts';
+import { tellingDuty } from './notifier-actor.ts';
+
+export interface AlertWork extends TellingWork {
+  readonly examine: Examine;
+}
+
+export const alertDuties = (
+  store: Store,
+  objects: Objects,
+  work: AlertWork,
+): readonly DutyDefinition[] => [
+  controllerDuty(alertController(store.view), objects),
+  examinationDuty(store, objects, work.examine),
+  tellingDuty(store, objects, work),
+];
+
+export const alertRules: readonly RecordRule[] = [
+  firingRule([ALERT_DUTY, EXAMINATION_DUTY]),
+  silenceRule(TELLING_DUTY),
+  toldRule,
+];

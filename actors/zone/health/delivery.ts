@@ -1,0 +1,150 @@
+// Tells one receiver its news, and notes in the log that it knows them.
+
+import type { Operation, Store, TransactionResult } from '../../../consensus/index.ts';
+import { prefixEnd } from '../../../consensus/index.ts';
+import { ok, wait } from '../../../runtime/index.ts';
+import type { Clock, Result } from '../../../runtime/index.ts';
+import type { AlertSeverity } from '../../kinds/skein/alert-receiver-fields.ts';
+import type { Objects } from '../../objects/objects.ts';
+import type { PodStreams } from '../../objects/containers/pod-streams.ts';
+import type { RecordRule } from '../../objects/store/proposed-writes.ts';
+import { inNameOf } from '../../objects/store/object-store.ts';
+import type { Fence } from '../duties/duty.ts';
+import { fenceCompare } from '../duties/duty.ts';
+import { toldPrefix } from './alert.ts';
+import { toldAfter } from './pending-notifications.ts';
+import type { Listener, News, Told } from './pending-notifications.ts';
+import { detailsOf } from './notification-details.ts';
+import { noticeOf } from './notification.ts';
+import type { Place } from './notification.ts';
+import { receiverOf } from './receivers/receiver.ts';
+import type { TellReceiver } from './receivers/receiver.ts';
+import { reachedWrite } from './receivers/receiver-status.ts';
+
+export const TELLING_DUTY = 'alert-telling';
+
+const NOTE_AGAIN_MS = 2_000;
+/** In one transaction. */
+const WRITES_LIMIT = 50;
+
+export interface TellingWork {
+  readonly tell: TellReceiver;
+  readonly place: () => Place;
+  readonly readLog: PodStreams['logs'];
+}
+
+export interface Teller extends TellingWork {
+  readonly store: Store;
+  readonly objects: Objects;
+  readonly fence: Fence;
+}
+
+/** What receivers know, by the id of the alert. */
+export const toldIn = ({ view }: Pick<Store, 'view'>): ReadonlyMap<string, Told> =>
+  new Map(
+    view
+      .range(toldPrefix, prefixEnd(toldPrefix))
+      .kvs.map(({ key, value }) => [key.slice(toldPrefix.length), JSON.parse(value) as Told]),
+  );
+
+/** Those who hear of alerts, and not only that the zone lives. */
+export const listenersOf = ({ view }: Pick<Objects, 'view'>): readonly Listener[] =>
+  view
+    .list('AlertReceiver')
+    .filter(({ spec }) => spec?.type !== 'heartbeat')
+    .map(({ metadata, spec }) => ({
+      name: metadata?.name ?? '',
+      severity: spec?.severity ?? ('warning' satisfies AlertSeverity),
+    }));
+
+/** Without news, the receiver only hears that the zone lives. */
+export async function deliver(
+  teller: Teller,
+  name: string,
+  news: News | undefined,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<Result<void>> {
+  const { objects, tell, place, readLog } = teller;
+  const object = objects.view.get('AlertReceiver', '', name);
+  if (object === undefined) return ok(undefined);
+  const receiver = receiverOf(object, objects.view);
+  const details = news && (await detailsOf(news.firing, objects.view, readLog, clock));
+  const notice = news && details && noticeOf(news, place(), details, clock.wallMs());
+  const told = receiver.ok ? await tell(receiver.value, notice, signal) : receiver;
+  await noteReached(teller, name, told, clock);
+  if (told.ok && news !== undefined) await noteTold(teller, news, clock, signal);
+  return told;
+}
+
+/** The receiver knows now: that it cannot be noted at once must not have it told again. */
+async function noteTold(
+  teller: Teller,
+  news: News,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<void> {
+  while (!signal.aborted) {
+    const receivers = new Set(listenersOf(teller.objects).map(({ name }) => name));
+    const after = toldAfter(news, toldIn(teller.store), receivers, clock.wallMs());
+    const operations = [...after].map(([id, record]): Operation => {
+      const key = `${toldPrefix}${id}`;
+      return record === undefined
+        ? { type: 'delete', key }
+        : { type: 'put', key, value: JSON.stringify(record) };
+    });
+    if (await writeAll(teller, operations)) return;
+    await wait(clock, NOTE_AGAIN_MS);
+  }
+}
+
+async function writeAll(teller: Teller, all: readonly Operation[]): Promise<boolean> {
+  for (let from = 0; from < all.length; from += WRITES_LIMIT) {
+    const written = await write(teller, all.slice(from, from + WRITES_LIMIT));
+    if (!written.ok) return false;
+  }
+  return true;
+}
+
+const write = (
+  { store, fence }: Teller,
+  success: readonly Operation[],
+): Promise<Result<TransactionResult>> =>
+  store.transact(
+    { compare: [fenceCompare(fence)], success },
+    inNameOf({ type: 'duty', duty: TELLING_DUTY }),
+  );
+
+/** As many as fit; the rest goes another time. */
+export const remove = (
+  teller: Teller,
+  keys: readonly string[],
+): Promise<Result<TransactionResult>> =>
+  write(
+    teller,
+    keys.slice(0, WRITES_LIMIT).map((key) => ({ type: 'delete', key })),
+  );
+
+/** Only a change of it is written. */
+async function noteReached(
+  { objects, fence }: Teller,
+  name: string,
+  outcome: Result<void>,
+  clock: Clock,
+): Promise<void> {
+  const object = objects.view.get('AlertReceiver', '', name);
+  const next = object && reachedWrite(object, outcome, clock.wallMs());
+  if (next === undefined) return;
+  const also = { compare: [fenceCompare(fence)], success: [] };
+  const update = { type: 'update', kind: 'AlertReceiver', object: next } as const;
+  // Whoever changed it meanwhile has it tried again anyway.
+  await objects.write([update], also, { type: 'duty', duty: TELLING_DUTY });
+}
+
+export const toldRule: RecordRule = {
+  prefix: toldPrefix,
+  refuse: (_record, { behalf }) =>
+    behalf?.type === 'duty' && behalf.duty === TELLING_DUTY
+      ? undefined
+      : 'only the duty that tells receivers notes what they know',
+};

@@ -1,0 +1,127 @@
+// What people read: a title that names the cluster and the thing, then why, and what to do. Pure.
+
+import { timestamp } from '../../kinds/meta/meta.ts';
+import type { AlertSeverity } from '../../kinds/skein/alert-receiver-fields.ts';
+import type { Alert } from './alert.ts';
+import type { News, Topic } from './pending-notifications.ts';
+
+export interface Place {
+  readonly cluster: string;
+  /** The dashboard at the peer that tells it. */
+  readonly dashboard: string;
+}
+
+/** One alert, as programs get it. */
+export interface NoticedAlert {
+  readonly id: string;
+  readonly alert: Alert;
+  readonly text: string;
+  readonly isOver: boolean;
+}
+
+export interface Notice extends Place {
+  readonly title: string;
+  readonly text: string;
+  readonly severity: AlertSeverity;
+  /** Whether nothing of it goes on. */
+  readonly isOver: boolean;
+  readonly group: string;
+  readonly atMs: number;
+  /** Those that go on and are known are among them, for programs that keep count. */
+  readonly alerts: readonly NoticedAlert[];
+}
+
+/** More are only counted. */
+const TOLD_LIMIT = 10;
+const FOLLOWERS_LIMIT = 10;
+
+const listed = (lines: readonly string[], limit: number): readonly string[] =>
+  lines.length <= limit ? lines : [...lines.slice(0, limit), `and ${lines.length - limit} more`];
+
+/** What programs said may hold anything. */
+const plain = (text: string): string => text.replaceAll(/[^\P{Cc}\n]/gu, ' ');
+
+/** What is looked up when a topic is told, each a line. */
+export interface Details {
+  /** What lacks pods now, for a machine that is lost. */
+  readonly consequences: readonly string[];
+  /** The end of a log. */
+  readonly lastLines: readonly string[];
+}
+
+const NO_DETAILS: Details = { consequences: [], lastLines: [] };
+
+function topicText(
+  { alert, followers }: Topic,
+  { consequences, lastLines }: Details = NO_DETAILS,
+): string {
+  const { why = '', remedy = '', sinceMs } = alert;
+  const follows = [...followers.map(({ title }) => title), ...consequences];
+  return [
+    ...(why === '' ? [] : [plain(why)]),
+    ...(lastLines.length === 0 ? [] : ['Its last lines:']),
+    ...lastLines.map((line) => `> ${plain(line)}`),
+    ...(follows.length === 0 ? [] : ['What follows from it:']),
+    ...listed(follows, FOLLOWERS_LIMIT).map((line) => `- ${line}`),
+    ...(remedy === '' ? [] : [`To do: ${remedy}`]),
+    `Since ${timestamp(sinceMs)}`,
+  ].join('\n');
+}
+
+const overText = ({ sinceMs }: Alert, atMs: number): string =>
+  `It began at ${timestamp(sinceMs)} and was over at ${timestamp(atMs)}, or shortly before.`;
+
+export function noticeOf(
+  { group, firing, over, known }: News,
+  place: Place,
+  details: ReadonlyMap<string, Details>,
+  atMs: number,
+): Notice {
+  const told = firing.map((topic) => ({
+    id: topic.id,
+    alert: topic.alert,
+    text: topicText(topic, details.get(topic.id)),
+    isOver: false,
+  }));
+  const ended = over.map((one) => ({ ...one, text: overText(one.alert, atMs), isOver: true }));
+  const going = known.map((topic) => ({
+    id: topic.id,
+    alert: topic.alert,
+    text: topicText(topic),
+    isOver: false,
+  }));
+  const news = [...told, ...ended];
+  const heading = ({ alert, isOver }: NoticedAlert): string =>
+    `${isOver ? 'Over: ' : ''}${alert.title}`;
+  const [first] = news;
+  const more = news.length === 1 ? '' : `, and ${news.length - 1} more`;
+  const texts = news.map((one) => (news.length === 1 ? one.text : `${heading(one)}\n${one.text}`));
+  return {
+    ...place,
+    title: `[${place.cluster}] ${first === undefined ? '' : heading(first)}${more}`,
+    text: listed(texts, TOLD_LIMIT).join('\n\n'),
+    severity: firing.some(({ severity }) => severity === 'critical') ? 'critical' : 'warning',
+    isOver: told.length === 0 && going.length === 0,
+    group,
+    atMs,
+    alerts: [...news, ...going],
+  };
+}
+
+/** What `skein alerts test` sends. */
+export function testNotice(place: Place, by: string, atMs: number): Notice {
+  const alert: Alert = {
+    rule: 'test',
+    severity: 'warning',
+    kind: 'AlertReceiver',
+    namespace: '',
+    name: 'test',
+    title: 'This is a test: alerts arrive here',
+    why: `${by} asked for it. Nothing is wrong.`,
+    sinceMs: atMs,
+    firedAtMs: atMs,
+  };
+  const topic: Topic = { id: 'test', alert, followers: [], severity: 'warning' };
+  const news: News = { receiver: '', group: 'test/', firing: [topic], over: [], known: [] };
+  return noticeOf(news, place, new Map(), atMs);
+}

@@ -1,0 +1,216 @@
+// The duty that tells receivers what is new, and notes in the log that they know.
+//
+//   alerts, silences, receivers --> news for each receiver --sent--> noted, so that whoever takes over tells it no second time
+//                                     ^--after a rest, each time twice as long--not reached, which its status says--'
+
+import type { Store } from '../../../consensus/index.ts';
+import type { Actor, Context, Result } from '../../../runtime/index.ts';
+import type { Stored } from '../../kinds/kinds.ts';
+import { watchAlways } from '../../objects/store/resumable-watch.ts';
+import type { Objects } from '../../objects/objects.ts';
+import type { DutyDefinition } from '../duties/duty.ts';
+import { WORK_SUPERVISION, workName } from '../duties/duty.ts';
+import { hasReceivers } from './alert-controller.ts';
+import { alertsEnd, alertsPrefix, firingIn, toldPrefix } from './alert.ts';
+import { deliver, listenersOf, remove, TELLING_DUTY, toldIn } from './delivery.ts';
+import type { Teller, TellingWork } from './delivery.ts';
+import { aloneAfter, forgotten, newsOf, topicsOf } from './pending-notifications.ts';
+import type { News, Standing } from './pending-notifications.ts';
+import { silencedBy, silenceKey, silencesIn, withdrawnNodes } from './silences.ts';
+import { restAfter } from './receivers/retry-backoff.ts';
+import type { Rest } from './receivers/retry-backoff.ts';
+
+const HEARTBEAT_MS = 60_000;
+/** Silences end, and the clock may be set. */
+const LOOK_MS = 600_000;
+const LEAST_MS = 1_000;
+type TellingMessage =
+  | { readonly type: 'look' }
+  | { readonly type: 'beat' }
+  /** The receiver is another one, so what failed before may work now. */
+  | { readonly type: 'changed'; readonly receiver: string }
+  | { readonly type: 'tidied'; readonly isDone: boolean }
+  | {
+      readonly type: 'told';
+      readonly receiver: string;
+      /** Empty for a heartbeat. */
+      readonly group: string;
+      readonly outcome: Result<void>;
+    };
+
+interface TellingState extends Teller {
+  aloneMs: ReadonlyMap<string, number>;
+  /** Receivers that are being told something. */
+  readonly busy: Set<string>;
+  /** By receiver and group: a message that a receiver refuses must not keep others from it. */
+  readonly rests: Map<string, Rest>;
+  readonly stop: () => void;
+}
+
+type TellingContext = Context<TellingMessage>;
+
+const restKey = (receiver: string, group: string): string => `${receiver} ${group}`;
+
+const isResting = ({ rests }: TellingState, receiver: string): boolean =>
+  [...rests.keys()].some((key) => key.startsWith(restKey(receiver, '')));
+
+function standingOf(state: TellingState, nowMs: number): Standing {
+  const { store, objects, aloneMs } = state;
+  const silences = [...silencesIn(store.view).values()];
+  const withdrawn = withdrawnNodes(objects.view.list('Node'));
+  return {
+    firing: firingIn(store.view),
+    told: toldIn(store),
+    isSilenced: (alert) => silencedBy(alert, silences, withdrawn, nowMs) !== undefined,
+    aloneMs,
+  };
+}
+
+function look(state: TellingState, ctx: TellingContext): void {
+  const [nowMs, monotonicMs] = [ctx.clock.wallMs(), ctx.clock.monotonicMs()];
+  const { busy, rests, objects } = state;
+  const before = standingOf(state, nowMs);
+  state.aloneMs = aloneAfter(topicsOf(before), state.aloneMs, nowMs);
+  const { news, nextMs } = newsOf(
+    { ...before, aloneMs: state.aloneMs },
+    listenersOf(objects),
+    nowMs,
+  );
+  const restMs = ({ receiver, group }: News): number =>
+    (rests.get(restKey(receiver, group))?.untilMs ?? monotonicMs) - monotonicMs;
+  const wanted = new Set(news.map(({ receiver, group }) => restKey(receiver, group)));
+  for (const key of rests.keys()) if (!key.endsWith(' ') && !wanted.has(key)) rests.delete(key);
+  for (const one of news) {
+    if (busy.has(one.receiver) || restMs(one) > 0) continue;
+    busy.add(one.receiver);
+    ctx.run(
+      (signal) => deliver(state, one.receiver, one, ctx.clock, signal),
+      (outcome) => ({ type: 'told', receiver: one.receiver, group: one.group, outcome }),
+    );
+  }
+  const waits = news.map(restMs).filter((ms) => ms > 0);
+  const leftMs = Math.min(LOOK_MS, nextMs - nowMs, ...waits);
+  ctx.after('look', Math.max(LEAST_MS, leftMs), { type: 'look' });
+  tidy(state, before, nowMs, ctx);
+}
+
+/** What is over and concerns nobody any more leaves the log. */
+function tidy(state: TellingState, standing: Standing, nowMs: number, ctx: TellingContext): void {
+  const { objects, store } = state;
+  if (state.busy.size > 0) return;
+  const receivers = new Set(listenersOf(objects).map(({ name }) => name));
+  const keys = [
+    ...forgotten(standing, receivers).map((id) => `${toldPrefix}${id}`),
+    ...[...silencesIn(store.view)]
+      .filter(([, { untilMs }]) => untilMs <= nowMs)
+      .map(([name]) => silenceKey(name)),
+  ];
+  if (keys.length === 0) return;
+  ctx.run(
+    () => remove(state, keys),
+    (outcome) => ({ type: 'tidied', isDone: outcome.ok && outcome.value.succeeded }),
+  );
+}
+
+/** Whoever hears no heartbeat any more knows that all is down, or cut off. */
+function beat(state: TellingState, ctx: TellingContext): void {
+  ctx.after('beat', HEARTBEAT_MS, { type: 'beat' });
+  for (const object of state.objects.view.list('AlertReceiver')) {
+    const { name = '' } = object.metadata ?? {};
+    if (object.spec?.type !== 'heartbeat' || state.busy.has(name)) continue;
+    state.busy.add(name);
+    ctx.run(
+      (signal) => deliver(state, name, undefined, ctx.clock, signal),
+      (outcome) => ({ type: 'told', receiver: name, group: '', outcome }),
+    );
+  }
+}
+
+function told(
+  state: TellingState,
+  { receiver, group, outcome }: Extract<TellingMessage, { type: 'told' }>,
+  ctx: TellingContext,
+): void {
+  const { busy, rests } = state;
+  const key = restKey(receiver, group);
+  busy.delete(receiver);
+  if (outcome.ok) {
+    if (rests.delete(key) && !isResting(state, receiver))
+      ctx.log.info('a receiver of alerts is reached again', { receiver });
+  } else {
+    const isNew = !isResting(state, receiver);
+    const rest = restAfter(rests.get(key), ctx.clock.monotonicMs());
+    rests.set(key, rest);
+    if (isNew) {
+      ctx.log.warn('a receiver of alerts is not reached, and is tried again', {
+        receiver,
+        why: outcome.error.message,
+      });
+    }
+  }
+  look(state, ctx);
+}
+
+const tellingActor: Actor<TellingMessage, TellingState, Teller> = {
+  start: (args, ctx) => {
+    const wake = (): void => ctx.after('look', LEAST_MS, { type: 'look' });
+    const { view } = args.objects;
+    const stops = [
+      watchAlways(args.store, alertsPrefix, alertsEnd, { events: wake, skipped: wake }),
+      view.watch(['Node'], ({ object, previous }) => {
+        const isWithdrawn = (node: typeof object): boolean =>
+          node !== undefined && withdrawnNodes([node as Stored<'Node'>]).size > 0;
+        if (isWithdrawn(object) !== isWithdrawn(previous)) wake();
+      }),
+      view.watch(['AlertReceiver'], ({ key, object, previous }) => {
+        const [now, before] = [object, previous].map((one) => one?.metadata?.generation);
+        if (now !== before) ctx.self.tell({ type: 'changed', receiver: key.name });
+      }),
+    ];
+    wake();
+    ctx.self.tell({ type: 'beat' });
+    const stop = (): void => stops.forEach((one) => one());
+    return { ...args, aloneMs: new Map(), busy: new Set(), rests: new Map(), stop };
+  },
+  receive: (state, message, ctx) => {
+    switch (message.type) {
+      case 'told':
+        told(state, message, ctx);
+        break;
+      case 'tidied':
+        // There may be more. What is refused waits for the next look, and would be refused at once again.
+        if (message.isDone) look(state, ctx);
+        break;
+      case 'beat':
+        beat(state, ctx);
+        break;
+      case 'changed':
+        for (const key of state.rests.keys()) {
+          if (key.startsWith(restKey(message.receiver, ''))) state.rests.delete(key);
+        }
+        ctx.after('beat', LEAST_MS, { type: 'beat' });
+        look(state, ctx);
+        break;
+      default:
+        look(state, ctx);
+    }
+    return state;
+  },
+  stopped: ({ stop }) => stop(),
+};
+
+export const tellingDuty = (store: Store, objects: Objects, work: TellingWork): DutyDefinition => ({
+  name: TELLING_DUTY,
+  writes: { AlertReceiver: ['update-status'] },
+  need: {
+    exists: () => hasReceivers(objects.view),
+    watch: (changed) => objects.view.watch(['AlertReceiver'], changed),
+  },
+  spawn: (spawn, fence) =>
+    spawn(
+      workName(TELLING_DUTY, fence),
+      tellingActor,
+      { ...work, store, objects, fence },
+      WORK_SUPERVISION,
+    ),
+});

@@ -1,0 +1,182 @@
+// Tells receivers that this peer reaches no quorum, when nobody can hold a duty. Runs at each peer.
+//
+//   in touch --30 s without a quorum--> waits for its turn --nobody here has told it--> tells --in touch again--> it is over
+//                                          '--somebody here has--> still, for as long as that peer is heard'
+//
+// Peers that are cut off from each other tell it twice, which is better than never.
+
+import type { Store } from '../../../consensus/index.ts';
+import type { Mesh } from '../../../mesh/index.ts';
+import type { Actor, Context, Result } from '../../../runtime/index.ts';
+import type { ObjectView } from '../../objects/objects.ts';
+import { rendezvousOrder } from '../duties/placement.ts';
+import { idOf } from './alert.ts';
+import type { Alert } from './alert.ts';
+import { noticeOf } from './notification.ts';
+import type { Notice } from './notification.ts';
+import { receiverOf } from './receivers/receiver.ts';
+import { restAfter } from './receivers/retry-backoff.ts';
+import type { Rest } from './receivers/retry-backoff.ts';
+import type { TellingWork } from './delivery.ts';
+
+/** Without a quorum for longer, somebody has to know. */
+export const QUORUM_PATIENCE_MS = 30_000;
+const TURN_MS = 10_000;
+const LOOK_MS = 5_000;
+
+/** The fact by which others know that somebody has told it. It is gone with this peer. */
+const TOLD_FACT = 'hasToldNoQuorum';
+
+interface WatchArguments extends Pick<TellingWork, 'place' | 'tell'> {
+  readonly store: Pick<Store, 'status'>;
+  readonly view: Pick<ObjectView, 'get' | 'list' | 'watch'>;
+  readonly mesh: Pick<Mesh, 'member' | 'members' | 'self' | 'setFacts'>;
+}
+
+type WatchMessage =
+  | { readonly type: 'look' }
+  | { readonly type: 'told'; readonly receiver: string; readonly outcome: Result<void> };
+
+interface WatchState {
+  readonly args: WatchArguments;
+  /** Since when there was no quorum, at each look. */
+  sinceMs: number | undefined;
+  /** What was begun to be told, until it is over. */
+  alert: Alert | undefined;
+  readonly told: Set<string>;
+  readonly busy: Set<string>;
+  readonly rests: Map<string, Rest>;
+  readonly stop: () => void;
+}
+
+/** How long after the patience of all this peer waits for others to tell it. */
+export const turnMs = (self: string, reached: readonly string[]): number =>
+  rendezvousOrder('no-quorum', reached).indexOf(self) * TURN_MS;
+
+/** What is wrong at a peer that reaches no quorum. */
+export function quorumAlert(
+  { mesh, store }: Pick<WatchArguments, 'store'> & { readonly mesh: Pick<Mesh, 'member' | 'self'> },
+  sinceMs: number,
+  nowMs: number,
+): Alert {
+  const nameOf = (peer: string): string => mesh.member(peer)?.facts.name ?? peer;
+  const { voters } = store.status();
+  const missing = voters.filter((peer) => mesh.member(peer)?.status !== 'alive').map(nameOf);
+  const self = nameOf(mesh.self);
+  const heard = voters.length - missing.length;
+  return {
+    rule: 'no-quorum',
+    severity: 'critical',
+    kind: 'Zone',
+    namespace: '',
+    name: self,
+    machines: missing,
+    title: `Nothing can be changed: ${self} reaches no quorum`,
+    why: `it hears ${heard} of ${voters.length} voters${missing.length === 0 ? '' : `, and not ${missing.join(', ')}`}. What runs goes on, and nothing lost is replaced`,
+    remedy: `Start ${missing.length === 0 ? 'the others' : missing.join(', ')}, or mend the network. If most voters are lost for good, run on each survivor: systemctl stop skein; skein recover --dry-run`,
+    sinceMs,
+    firedAtMs: nowMs,
+  };
+}
+
+function look(state: WatchState, ctx: Context<WatchMessage>): void {
+  const { mesh, store, view } = state.args;
+  if (view.list('AlertReceiver').length === 0) return;
+  ctx.after('look', LOOK_MS, { type: 'look' });
+  const nowMs = ctx.clock.monotonicMs();
+  if (store.status().staleMs < QUORUM_PATIENCE_MS) {
+    state.sinceMs = undefined;
+    if (state.alert !== undefined) end(state, ctx);
+    return;
+  }
+  // A machine that slept, or a peer that has just started, has to miss it for a while itself.
+  state.sinceMs ??= nowMs;
+  if (state.alert === undefined) {
+    const here = mesh.members().filter(({ status }) => status === 'alive');
+    const reached = here.map(({ peer }) => peer);
+    const others = here.filter(({ peer }) => peer !== mesh.self);
+    if (others.some(({ facts }) => facts[TOLD_FACT] === true)) return;
+    if (nowMs - state.sinceMs < LOOK_MS + turnMs(mesh.self, reached)) return;
+    const wallMs = ctx.clock.wallMs();
+    state.alert = quorumAlert(
+      state.args,
+      wallMs - (nowMs - state.sinceMs) - QUORUM_PATIENCE_MS,
+      wallMs,
+    );
+    mesh.setFacts({ [TOLD_FACT]: true });
+  }
+  tellAll(state, ctx);
+}
+
+function noticeFor({ args }: WatchState, alert: Alert, isOver: boolean, nowMs: number): Notice {
+  const [id, group] = [idOf(alert), 'no-quorum/'];
+  const firing = isOver ? [] : [{ id, alert, followers: [], severity: alert.severity }];
+  const over = isOver ? [{ id, alert }] : [];
+  return noticeOf({ receiver: '', group, firing, over, known: [] }, args.place(), new Map(), nowMs);
+}
+
+function tellAll(state: WatchState, ctx: Context<WatchMessage>): void {
+  const { args, told, busy, rests, alert } = state;
+  const nowMs = ctx.clock.monotonicMs();
+  for (const object of args.view.list('AlertReceiver')) {
+    const { name = '' } = object.metadata ?? {};
+    const isResting = (rests.get(name)?.untilMs ?? 0) > nowMs;
+    if (object.spec?.type === 'heartbeat' || told.has(name) || busy.has(name) || isResting)
+      continue;
+    busy.add(name);
+    const notice = noticeFor(state, alert!, false, ctx.clock.wallMs());
+    ctx.run(
+      async (signal) => {
+        const receiver = receiverOf(object, args.view);
+        return receiver.ok ? args.tell(receiver.value, notice, signal) : receiver;
+      },
+      (outcome) => ({ type: 'told', receiver: name, outcome }),
+    );
+  }
+}
+
+/** Whoever was told hears that it is over, as well as can be: the duties are back for all else. */
+function end(state: WatchState, ctx: Context<WatchMessage>): void {
+  const { args, told, rests } = state;
+  const notice = noticeFor(state, state.alert!, true, ctx.clock.wallMs());
+  for (const name of told) {
+    const object = args.view.get('AlertReceiver', '', name);
+    const receiver = object && receiverOf(object, args.view);
+    if (receiver?.ok !== true) continue;
+    ctx.run(
+      (signal) => args.tell(receiver.value, notice, signal),
+      (outcome) => ({ type: 'told', receiver: '', outcome }),
+    );
+  }
+  state.alert = undefined;
+  told.clear();
+  rests.clear();
+  args.mesh.setFacts({ [TOLD_FACT]: undefined });
+}
+
+export const quorumWatchActor: Actor<WatchMessage, WatchState, WatchArguments> = {
+  start: (args, ctx) => {
+    const wake = (): void => ctx.self.tell({ type: 'look' });
+    const stop = args.view.watch(['AlertReceiver'], wake);
+    wake();
+    const [told, busy] = [new Set<string>(), new Set<string>()];
+    return { args, sinceMs: undefined, alert: undefined, told, busy, rests: new Map(), stop };
+  },
+  receive: (state, message, ctx) => {
+    if (message.type === 'look') {
+      look(state, ctx);
+      return state;
+    }
+    const { receiver, outcome } = message;
+    state.busy.delete(receiver);
+    if (state.alert === undefined || receiver === '') return state;
+    if (outcome.ok) {
+      state.told.add(receiver);
+      return state;
+    }
+    const rest = restAfter(state.rests.get(receiver), ctx.clock.monotonicMs());
+    state.rests.set(receiver, rest);
+    return state;
+  },
+  stopped: ({ stop }) => stop(),
+};

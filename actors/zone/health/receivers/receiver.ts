@@ -1,0 +1,70 @@
+// A receiver with what only its Secret says, and the port that tells it something.
+
+import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
+import { receiverUrlProblem } from '../../../kinds/skein/alert-receiver.ts';
+import type { ReceiverType } from '../../../kinds/skein/alert-receiver-fields.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import type { Notice } from '../notification.ts';
+
+export interface Receiver {
+  readonly name: string;
+  readonly type: ReceiverType;
+  readonly url: URL;
+  readonly token?: string | undefined;
+  readonly username?: string | undefined;
+  readonly password?: string | undefined;
+  /** Authorities in PEM that its certificate may come from, instead of those of the system. */
+  readonly ca?: string | undefined;
+  readonly to: readonly string[];
+  readonly from: string;
+}
+
+/** Tells a receiver; without a notice it only says that the zone lives. Errors say what to mend. */
+export type TellReceiver = (
+  receiver: Receiver,
+  notice: Notice | undefined,
+  signal: AbortSignal,
+) => Promise<Result<void>>;
+
+/** A part of an address may have signs that are not escaped. */
+function plain(part: string): string {
+  try {
+    return decodeURIComponent(part);
+  } catch {
+    return part;
+  }
+}
+
+const refuse = (why: string): Result<never> => failed(new SkeinError('invalid', why));
+
+export function receiverOf(
+  { metadata, spec = {} }: Stored<'AlertReceiver'>,
+  view: Pick<ObjectView, 'get'>,
+): Result<Receiver> {
+  const { type = 'webhook', secret, to = [], from = to[0] ?? '' } = spec;
+  const [namespace = '', key = ''] = (secret ?? '').split('/');
+  const found = secret === undefined ? undefined : view.get('Secret', namespace, key);
+  if (secret !== undefined && found === undefined) return refuse(`there is no Secret ${secret}`);
+  const text = (part: string): string | undefined => {
+    const value = found?.data?.[part];
+    return value === undefined ? undefined : Buffer.from(value, 'base64').toString().trim();
+  };
+  const address = text('url') ?? spec.url;
+  if (address === undefined) return refuse(`Secret ${secret} has no key \`url\``);
+  const problem = receiverUrlProblem(address, type);
+  if (problem !== undefined) return refuse(`\`url\` in Secret ${secret} ${problem}`);
+  const url = new URL(address);
+  const said = (part: string): string | undefined => (part === '' ? undefined : plain(part));
+  const username = text('username') ?? said(url.username);
+  const password = text('password') ?? said(url.password);
+  url.username = '';
+  url.password = '';
+  const token = text('token');
+  if (url.protocol === 'http:' && (token !== undefined || password !== undefined)) {
+    return refuse('a token or a password is sent by https only: change `url`');
+  }
+  const { name = '' } = metadata ?? {};
+  return ok({ name, type, url, token, username, password, ca: text('ca.crt'), to, from });
+}

@@ -1,0 +1,159 @@
+// What each kind of receiver is sent by HTTP. Pure.
+
+import { unreachable } from '../../../../runtime/index.ts';
+import { labelsOf } from '../silences.ts';
+import type { Notice, NoticedAlert } from '../notification.ts';
+import type { Receiver } from './receiver.ts';
+
+export interface ReceiverRequest {
+  readonly url: URL;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: string;
+}
+
+/** Longer than we wait between two times that something is told, so that it does not seem to be over. */
+const LASTING_MS = 5 * 3_600_000;
+/** An ntfy server turns what is longer into an attachment. */
+const NTFY_BYTES = 3_900;
+const SLACK_LETTERS = 3_000;
+/** What an ended alert has instead of a time. */
+const NO_TIME = '0001-01-01T00:00:00Z';
+
+const timeText = (ms: number): string => new Date(ms).toISOString();
+
+function authorization({ token, username, password }: Receiver): Readonly<Record<string, string>> {
+  if (token !== undefined) return { authorization: `Bearer ${token}` };
+  if (username === undefined && password === undefined) return {};
+  const both = Buffer.from(`${username ?? ''}:${password ?? ''}`).toString('base64');
+  return { authorization: `Basic ${both}` };
+}
+
+const annotationsOf = ({ alert, text }: NoticedAlert): Readonly<Record<string, string>> => ({
+  summary: alert.title,
+  description: text,
+});
+
+const labelled = (one: NoticedAlert, { cluster }: Notice): Readonly<Record<string, string>> => ({
+  ...labelsOf(one.alert),
+  cluster,
+});
+
+/** What all have in common. */
+function commonOf(
+  all: readonly Readonly<Record<string, string>>[],
+): Readonly<Record<string, string>> {
+  const [first = {}] = all;
+  return Object.fromEntries(
+    Object.entries(first).filter(([key, value]) => all.every((one) => one[key] === value)),
+  );
+}
+
+/** The payload of Alertmanager's webhooks, version 4. */
+function webhookBody(notice: Notice, { name: receiver }: Receiver): unknown {
+  const { alerts, group, isOver, cluster, dashboard, atMs } = notice;
+  const [alertname = '', namespace = ''] = group.split('/');
+  return {
+    version: '4',
+    groupKey: `{}/{}:{alertname="${alertname}", cluster="${cluster}", namespace="${namespace}"}`,
+    truncatedAlerts: 0,
+    status: isOver ? 'resolved' : 'firing',
+    receiver,
+    groupLabels: { alertname, cluster, ...(namespace !== '' && { namespace }) },
+    commonLabels: commonOf(alerts.map((one) => labelled(one, notice))),
+    commonAnnotations: commonOf(alerts.map(annotationsOf)),
+    externalURL: dashboard,
+    alerts: alerts.map((one) => ({
+      status: one.isOver ? 'resolved' : 'firing',
+      labels: labelled(one, notice),
+      annotations: annotationsOf(one),
+      startsAt: timeText(one.alert.sinceMs),
+      endsAt: one.isOver ? timeText(atMs) : NO_TIME,
+      generatorURL: dashboard,
+      fingerprint: one.id,
+    })),
+  };
+}
+
+/** For `POST /api/v2/alerts`. An Alertmanager groups, silences and repeats by itself. */
+const alertmanagerBody = (notice: Notice): unknown =>
+  notice.alerts.map((one) => ({
+    labels: labelled(one, notice),
+    annotations: annotationsOf(one),
+    startsAt: timeText(one.alert.sinceMs),
+    endsAt: timeText(one.isOver ? notice.atMs : notice.atMs + LASTING_MS),
+    generatorURL: notice.dashboard,
+  }));
+
+/** Cut at a letter, not within one. */
+function within(text: string, bytes: number): string {
+  if (Buffer.byteLength(text) <= bytes) return text;
+  return `${Buffer.from(text)
+    .subarray(0, bytes)
+    .toString()
+    .replace(/\uFFFD$/, '')}…`;
+}
+
+/** ntfy takes a message as JSON at its root, with the topic beside it: headers could not hold every letter. */
+function ntfy(url: URL, { title, text, severity, isOver, dashboard }: Notice) {
+  const [, path = '', topic = ''] = /^(.*\/)([^/]*)\/?$/.exec(url.pathname) ?? [];
+  const root = new URL(url);
+  root.pathname = path;
+  const priority = isOver ? 3 : severity === 'critical' ? 5 : 4;
+  const tags = [
+    isOver ? 'white_check_mark' : severity === 'critical' ? 'rotating_light' : 'warning',
+  ];
+  const message = within(text, NTFY_BYTES);
+  return { url: root, content: { topic, title, message, priority, tags, click: dashboard } };
+}
+
+/** In Slack's texts these three begin a link or a mention. */
+const slackText = (text: string): string =>
+  text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
+
+const slackBody = ({ title, text, severity, isOver }: Notice): unknown => ({
+  text: slackText(title),
+  attachments: [
+    {
+      color: isOver ? 'good' : severity === 'critical' ? 'danger' : 'warning',
+      text: slackText(text.slice(0, SLACK_LETTERS)),
+      mrkdwn_in: [],
+    },
+  ],
+});
+
+const API = '/api/v2/alerts';
+
+function alertmanagerUrl(url: URL): URL {
+  if (url.pathname.endsWith(API)) return url;
+  const full = new URL(url);
+  full.pathname = `${url.pathname.replace(/\/$/, '')}${API}`;
+  return full;
+}
+
+/** Without a notice it only says that the zone lives. */
+export function requestFor(receiver: Receiver, notice: Notice | undefined): ReceiverRequest {
+  const { type, url } = receiver;
+  const sent = (to: URL, content: unknown): ReceiverRequest => ({
+    url: to,
+    headers: { 'content-type': 'application/json', ...authorization(receiver) },
+    body: JSON.stringify(content),
+  });
+  if (notice === undefined) return { url, headers: authorization(receiver), body: '' };
+  switch (type) {
+    case 'ntfy': {
+      const { url: root, content } = ntfy(url, notice);
+      return sent(root, content);
+    }
+    case 'slack':
+      return sent(url, slackBody(notice));
+    case 'alertmanager':
+      return sent(alertmanagerUrl(url), alertmanagerBody(notice));
+    case 'webhook':
+      return sent(url, webhookBody(notice, receiver));
+    case 'heartbeat':
+    case 'email':
+      return { url, headers: authorization(receiver), body: '' };
+    default:
+      return unreachable(type);
+  }
+}

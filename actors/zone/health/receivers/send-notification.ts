@@ -1,0 +1,97 @@
+// Tells receivers, by HTTPS or by e-mail: the adapter to the world outside.
+
+import { readFileSync } from 'node:fs';
+import { asSkeinError, failed, ok, SkeinError, trusting } from '../../../../runtime/index.ts';
+import type { Clock, Result } from '../../../../runtime/index.ts';
+import { createUrlClient } from '../../../admission/webhooks/url-client.ts';
+import type { Notice } from '../notification.ts';
+import type { Receiver, TellReceiver } from './receiver.ts';
+import { requestFor } from './requests.ts';
+
+const ANSWER_MS = 15_000;
+const ANSWER_LIMIT_BYTES = 64 << 10;
+const SHOWN_LETTERS = 200;
+const USUAL_PORTS = { 'smtp:': 587, 'smtps:': 465 };
+
+/** Where systems keep the authorities that they trust; others have only those that Node brings. */
+const AUTHORITIES = [
+  '/etc/ssl/certs/ca-certificates.crt',
+  '/etc/pki/tls/certs/ca-bundle.crt',
+  '/etc/ssl/cert.pem',
+];
+
+function systemAuthorities(): string | undefined {
+  for (const path of AUTHORITIES) {
+    try {
+      return readFileSync(path, 'latin1');
+    } catch {
+      // Another system.
+    }
+  }
+  return undefined;
+}
+
+export const createTeller =
+  (clock: Clock): TellReceiver =>
+  (receiver, notice, signal) => {
+    if (signal.aborted)
+      return Promise.resolve(failed(new SkeinError('stopped', 'this peer stops')));
+    // It is only read when something is told, so a change counts at once.
+    const trusted = { ...receiver, ca: receiver.ca ?? systemAuthorities() };
+    if (receiver.type !== 'email') return post(trusted, notice, clock);
+    return notice === undefined ? Promise.resolve(ok(undefined)) : mail(trusted, notice);
+  };
+
+async function post(
+  receiver: Receiver,
+  notice: Notice | undefined,
+  clock: Clock,
+): Promise<Result<void>> {
+  const { ca } = receiver;
+  const method = notice === undefined ? 'GET' : 'POST';
+  const limits = { timeoutMs: ANSWER_MS, answerLimitBytes: ANSWER_LIMIT_BYTES };
+  const ask = createUrlClient(clock);
+  const answer = await ask({ ...requestFor(receiver, notice), ca, method, ...limits });
+  if (!answer.ok) return answer;
+  const { status, body } = answer.value;
+  if (status >= 200 && status < 300) return ok(undefined);
+  if (status >= 300 && status < 400) {
+    // What is sent may be secret, so nobody else decides where it goes.
+    const why = `it answers ${status}, which leads elsewhere: give its final address`;
+    return failed(new SkeinError('invalid', why));
+  }
+  const said = Buffer.from(body).toString().trim().slice(0, SHOWN_LETTERS);
+  return failed(
+    new SkeinError('unavailable', `it answers ${status}${said === '' ? '' : `: ${said}`}`),
+  );
+}
+
+/** Loaded when first needed: few zones send e-mail. */
+async function mail(receiver: Receiver, { title, text, dashboard }: Notice): Promise<Result<void>> {
+  const { url, username, password = '', ca, to, from } = receiver;
+  const scheme = url.protocol as keyof typeof USUAL_PORTS;
+  const { createTransport } = await import('nodemailer');
+  const transport = createTransport({
+    host: url.hostname.replace(/^\[(.*)\]$/, '$1'),
+    port: url.port === '' ? USUAL_PORTS[scheme] : Number(url.port),
+    secure: scheme === 'smtps:',
+    // A password is never sent in the clear.
+    requireTLS: username !== undefined,
+    ...(username !== undefined && { auth: { user: username, pass: password } }),
+    tls: trusting(ca),
+    connectionTimeout: ANSWER_MS,
+    greetingTimeout: ANSWER_MS,
+    socketTimeout: ANSWER_MS,
+    disableFileAccess: true,
+    disableUrlAccess: true,
+  });
+  try {
+    const letter = `${text}\n\n${dashboard}\n`;
+    await transport.sendMail({ from, to: [...to], subject: title, text: letter });
+    return ok(undefined);
+  } catch (error) {
+    return failed(asSkeinError(error));
+  } finally {
+    transport.close();
+  }
+}

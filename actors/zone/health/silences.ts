@@ -1,0 +1,118 @@
+// Silences: alerts that somebody knows of, and wants to hear nothing about for a while. Pure.
+
+import { z } from 'zod';
+import { prefixEnd } from '../../../consensus/index.ts';
+import type { StoreView } from '../../../consensus/index.ts';
+import type { Stored } from '../../kinds/kinds.ts';
+import { matchesLabels, parseLabelSelector } from '../../kinds/values/label-selectors.ts';
+import type { RecordRule } from '../../objects/store/proposed-writes.ts';
+import { silencesPrefix } from './alert.ts';
+import type { Trouble } from './alert.ts';
+
+/** The resource of the API through which they are set. */
+export const SILENCES = 'alertsilences';
+export const SILENCES_LIMIT = 200;
+/** What is silent for longer is better mended, or told to nobody. */
+const LONGEST_SECONDS = 31 * 86_400;
+
+const text = (length: number) => z.string().max(length);
+
+export const silenceWish = z.object({
+  /** Absent for every rule. */
+  rule: text(64).optional(),
+  /** The name of a thing or of a machine. */
+  name: text(253).optional(),
+  /** Over the labels of alerts. */
+  selector: text(1_024)
+    .refine((said) => parseLabelSelector(said).ok, 'must be a selector such as namespace=shop')
+    .optional(),
+  seconds: z.number().int().min(60).max(LONGEST_SECONDS),
+  why: text(500).min(1),
+});
+
+export type SilenceWish = z.infer<typeof silenceWish>;
+
+export interface Silence extends Omit<SilenceWish, 'seconds'> {
+  readonly untilMs: number;
+  readonly setAtMs: number;
+  readonly by: string;
+}
+
+export const silenceKey = (name: string): string => `${silencesPrefix}${name}`;
+
+export const silencesIn = (records: Pick<StoreView, 'range'>): ReadonlyMap<string, Silence> =>
+  new Map(
+    records
+      .range(silencesPrefix, prefixEnd(silencesPrefix))
+      .kvs.map(({ key, value }) => [
+        key.slice(silencesPrefix.length),
+        JSON.parse(value) as Silence,
+      ]),
+  );
+
+/** What selectors see of an alert, and programs that receive it. */
+export const labelsOf = (trouble: Trouble): Readonly<Record<string, string>> => {
+  const { rule, severity, kind, namespace, name, machines = [] } = trouble;
+  return {
+    alertname: rule,
+    severity,
+    ...(namespace !== '' && { namespace }),
+    kind,
+    name,
+    ...(machines.length === 1 && { machine: machines[0]! }),
+  };
+};
+
+/** Each silence is compared with every alert. */
+const selectors = new WeakMap<Silence, ReturnType<typeof parseLabelSelector>>();
+
+const isMeant = (silence: Silence, trouble: Trouble): boolean => {
+  const { rule, name, selector } = silence;
+  const names = [trouble.name, ...(trouble.machines ?? [])];
+  const read = selectors.get(silence) ?? parseLabelSelector(selector ?? '');
+  selectors.set(silence, read);
+  return (
+    (rule === undefined || rule === trouble.rule) &&
+    (name === undefined || names.includes(name)) &&
+    read.ok &&
+    matchesLabels(read.value, labelsOf(trouble))
+  );
+};
+
+/** Machines that somebody has emptied or closed: what happens to them is no news. */
+export const withdrawnNodes = (nodes: readonly Stored<'Node'>[]): ReadonlySet<string> =>
+  new Set(
+    nodes
+      .filter(({ spec }) => spec?.unschedulable === true)
+      .map(({ metadata }) => metadata?.name ?? ''),
+  );
+
+/** Why nobody is told of an alert; undefined if they are. */
+export function silencedBy(
+  trouble: Trouble,
+  silences: Iterable<Silence>,
+  withdrawn: ReadonlySet<string>,
+  nowMs: number,
+): string | undefined {
+  for (const silence of silences) {
+    if (silence.untilMs > nowMs && isMeant(silence, trouble)) {
+      return `${silence.by}: ${silence.why}`;
+    }
+  }
+  const { machines = [] } = trouble;
+  const isOfMachines = trouble.namespace === '' && machines.length > 0;
+  // With the machine of somebody else it is still news.
+  return isOfMachines && machines.every((name) => withdrawn.has(name))
+    ? `${machines.join(', ')} takes no pods: somebody works on it`
+    : undefined;
+}
+
+/** Only who may use that resource sets them, which the leader checks before. Those that are over may go. */
+export const silenceRule = (duty: string): RecordRule => ({
+  prefix: silencesPrefix,
+  refuse: ({ value }, { behalf }) => {
+    const isSetting = behalf?.type === 'user' && behalf.deed.resource === SILENCES;
+    const isTidying = behalf?.type === 'duty' && behalf.duty === duty && value === undefined;
+    return isSetting || isTidying ? undefined : 'silences are set by users';
+  },
+});

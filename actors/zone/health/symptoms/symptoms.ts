@@ -1,0 +1,128 @@
+// Which things a change may have made ill or well, and what is wrong with each.
+
+import type { Stored } from '../../../kinds/kinds.ts';
+import { controllerOf } from '../../../kinds/meta/meta.ts';
+import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
+import { serviceOfSlice } from '../../../objects/routing/service-slices.ts';
+import type { Symptom, Thing } from '../alert.ts';
+import { certificateSymptoms, secretsOf } from './certificate-symptoms.ts';
+import { cronJobSymptoms, jobSymptoms, ownerOfJob } from './job-symptoms.ts';
+import { machineSymptoms } from './machine-symptoms.ts';
+import { isIll, podSymptoms } from './pod-symptoms.ts';
+import { createServiceSymptoms } from './service-symptoms.ts';
+import {
+  isWorkload,
+  ownerOfPod,
+  ownerOfSet,
+  WORKLOADS,
+  workloadSymptoms,
+} from './workload-symptoms.ts';
+
+/** What is looked at. */
+export const LOOKED_AT = [
+  'Node',
+  'Pod',
+  ...WORKLOADS,
+  'Job',
+  'CronJob',
+  'Service',
+  'EndpointSlice',
+  'Ingress',
+  'Secret',
+] as const;
+
+type Kind = (typeof LOOKED_AT)[number];
+
+const inNamespace = (kind: string, namespace: string, names: readonly string[]): readonly Thing[] =>
+  names.map((name) => ({ kind, namespace, name }));
+
+/** Its workload, and the Services that it should answer for: without an address it is in none of their slices. */
+function toldByPod(pod: Stored<'Pod'>, view: ObjectView): readonly Thing[] {
+  const { namespace = '', labels } = pod.metadata ?? {};
+  const services = view.listSelecting('Service', namespace, labels);
+  const names = services.map(({ metadata }) => metadata?.name ?? '');
+  const owner = ownerOfPod(pod, view);
+  return [...(owner === undefined ? [] : [owner]), ...inNamespace('Service', namespace, names)];
+}
+
+/** The things that an object says something about. */
+function toldBy(kind: Kind, object: Stored<Kind>, view: ObjectView): readonly Thing[] {
+  const { namespace = '', name = '' } = object.metadata ?? {};
+  switch (kind) {
+    case 'Pod':
+      return isIll(object as Stored<'Pod'>) ? toldByPod(object as Stored<'Pod'>, view) : [];
+    case 'ReplicaSet':
+      return [ownerOfSet(object as Stored<'ReplicaSet'>)];
+    case 'Job':
+      return [ownerOfJob(object as Stored<'Job'>), { kind, namespace, name }];
+    case 'EndpointSlice':
+      return serviceOfSlice(object).map((key) => ({
+        kind: 'Service',
+        namespace,
+        name: key.slice(key.indexOf('/') + 1),
+      }));
+    case 'Ingress':
+      return inNamespace('Secret', namespace, secretsOf(object as Stored<'Ingress'>));
+    case 'Secret':
+      return (object as Stored<'Secret'>).type === 'kubernetes.io/tls'
+        ? [{ kind, namespace, name }]
+        : [];
+    default:
+      return [{ kind, namespace, name }];
+  }
+}
+
+export const thingsOfChange = (
+  { kind, object, previous }: ObjectChange,
+  view: ObjectView,
+): readonly Thing[] =>
+  [object, previous].flatMap((one) =>
+    one === undefined ? [] : toldBy(kind as Kind, one as Stored<Kind>, view),
+  );
+
+export const allThings = (view: ObjectView): readonly Thing[] =>
+  LOOKED_AT.filter((kind) => kind !== 'EndpointSlice' && kind !== 'Secret').flatMap((kind) =>
+    view.list(kind).flatMap((object) => toldBy(kind, object, view)),
+  );
+
+export type SymptomsOf = (thing: Thing, view: ObjectView, nowMs: number) => readonly Symptom[];
+
+/** What is wrong with a thing, the worst first. A thing that is gone is well. */
+export function createSymptoms(): SymptomsOf {
+  const serviceSymptoms = createServiceSymptoms();
+  return (thing, view, nowMs) => {
+    const { kind, namespace, name } = thing;
+    const get = <K extends Kind>(of: K): Stored<K> | undefined => view.get(of, namespace, name);
+    const from = <K extends Kind>(
+      of: K,
+      judge: (object: Stored<K>) => readonly Symptom[],
+    ): readonly Symptom[] => {
+      const object = get(of);
+      return object === undefined ? [] : judge(object);
+    };
+    if (isWorkload(kind)) {
+      return from(kind, (object) =>
+        // Its Deployment speaks for it.
+        kind === 'ReplicaSet' && controllerOf(object) !== undefined
+          ? []
+          : workloadSymptoms(kind, object, view, nowMs),
+      );
+    }
+    switch (kind) {
+      case 'Node':
+        return from(kind, machineSymptoms);
+      case 'Pod':
+        return from(kind, (pod) => podSymptoms(pod, thing, nowMs));
+      case 'Job':
+        return from(kind, (job) => jobSymptoms(job, view, nowMs));
+      case 'CronJob':
+        return from(kind, (job) => cronJobSymptoms(job, view, nowMs));
+      case 'Service':
+        return from(kind, (service) => serviceSymptoms(service, view, nowMs));
+      case 'Secret':
+        return from(kind, (secret) => certificateSymptoms(secret, view));
+      default:
+        return [];
+    }
+  };
+}

@@ -1,0 +1,243 @@
+// The duty that gets certificates for Ingresses from an authority and renews them, one at a time.
+//
+//   wish --challenges into the log--> every proxy answers --> authority --> Secret --> every proxy shows it
+//     ^--after a rest, each time twice as long--failed, with a note on the Ingress--'
+
+import type { Secret } from 'kubernetes-types/core/v1.d.ts';
+import { ok, randomUuid, wait } from '../../../../runtime/index.ts';
+import type { Actor, Clock, Context, Random, Result } from '../../../../runtime/index.ts';
+import { prepareCreate } from '../../../kinds/write-preparation.ts';
+import { authorityOf } from '../../../objects/ingress/acme-authority.ts';
+import { ACME_NAMESPACE, CHALLENGES_SECRET } from '../../../objects/ingress/acme-challenges.ts';
+import type { RouteWatch } from '../../../objects/ingress/route-watch.ts';
+import type { Objects, ObjectWrite } from '../../../objects/objects.ts';
+import { fenceCompare, WORK_SUPERVISION, workName } from '../../duties/duty.ts';
+import type { DutyDefinition, Fence } from '../../duties/duty.ts';
+import { noteWrites } from '../../duties/event-notes.ts';
+import type { AcmeCertificate, AcmeChallenge, AcmeClient } from './acme-client.ts';
+import { ACME_MARK, acmeWishes } from './certificate-requests.ts';
+import type { AcmeWish } from './certificate-requests.ts';
+
+const NAME = 'acme';
+const ACCOUNT_SECRET = 'skein-acme-account';
+/** Changes within this time are handled together, such as an Ingress and its Secret. */
+const SETTLE_MS = 2_000;
+/** Certificates grow old without telling. */
+const LOOK_MS = 3_600_000;
+/** After a failure; authorities shut out those who ask too often. */
+const REST_MS = 60_000;
+const REST_LIMIT_MS = 6 * 3_600_000;
+/** By then every living peer has the challenges, and its proxy. */
+const SPREAD_MS = 2_000;
+
+interface AcmeArguments {
+  readonly objects: Objects;
+  readonly client: AcmeClient;
+  readonly routes: RouteWatch;
+  readonly fence: Fence;
+}
+
+type AcmeMessage =
+  | { readonly type: 'changed' }
+  | { readonly type: 'look' }
+  | { readonly type: 'done'; readonly wish: AcmeWish; readonly outcome: Result<void> };
+
+interface Rest {
+  readonly failures: number;
+  readonly untilMs: number;
+}
+
+interface AcmeState extends AcmeArguments {
+  /** By NAMESPACE/NAME of the Secret and its hosts: another wish is tried at once. */
+  readonly rests: Map<string, Rest>;
+  readonly stop: () => void;
+  /** Namespaces take turns, in the order of their names. */
+  lastNamespace: string;
+  isBusy: boolean;
+}
+
+type Ctx = Context<AcmeMessage>;
+
+const keyOf = ({ namespace, secret, hosts, server }: AcmeWish): string =>
+  `${namespace}/${secret} ${hosts.join()} ${server}`;
+
+const acmeActor: Actor<AcmeMessage, AcmeState, AcmeArguments> = {
+  start: (args, ctx) => {
+    const kinds = ['Ingress', 'IngressClass', 'Secret'] as const;
+    const changed = (): void => ctx.self.tell({ type: 'changed' });
+    const stops = [
+      args.objects.view.watch(kinds, changed),
+      args.routes.watch({ outdated: () => undefined, problemsChanged: changed }),
+    ];
+    const stop = (): void => stops.forEach((one) => one());
+    ctx.self.tell({ type: 'look' });
+    return { ...args, rests: new Map(), stop, lastNamespace: '', isBusy: false };
+  },
+  receive: (state, message, ctx) => {
+    if (message.type === 'changed') ctx.after('look', SETTLE_MS, { type: 'look' });
+    else if (message.type === 'look') look(state, ctx);
+    else done(state, message, ctx);
+    return state;
+  },
+  stopped: ({ stop }) => stop(),
+};
+
+function look(state: AcmeState, ctx: Ctx): void {
+  if (state.isBusy) return;
+  const nowMs = ctx.clock.monotonicMs();
+  const wishes = acmeWishes(state.objects.view, ctx.clock.wallMs(), state.routes.table());
+  const untilMs = (wish: AcmeWish): number => state.rests.get(keyOf(wish))?.untilMs ?? 0;
+  const due = wishes.filter((wish) => untilMs(wish) <= nowMs);
+  const next = due.find(({ namespace }) => `${namespace}/` > `${state.lastNamespace}/`) ?? due[0];
+  if (next === undefined) {
+    const soonestMs = wishes.reduce((ms, wish) => Math.min(ms, untilMs(wish) - nowMs), LOOK_MS);
+    ctx.after('look', soonestMs, { type: 'look' });
+    return;
+  }
+  state.isBusy = true;
+  state.lastNamespace = next.namespace;
+  const { clock, random } = ctx;
+  ctx.run(
+    (signal) => obtain(state, next, { clock, random, signal }),
+    (outcome) => ({ type: 'done', wish: next, outcome }),
+  );
+}
+
+function done(
+  state: AcmeState,
+  { wish, outcome }: Extract<AcmeMessage, { type: 'done' }>,
+  ctx: Ctx,
+): void {
+  state.isBusy = false;
+  const [key, hosts] = [keyOf(wish), wish.hosts.join(', ')];
+  if (outcome.ok) {
+    state.rests.delete(key);
+    ctx.log.info('a certificate has come', { hosts, secret: `${wish.namespace}/${wish.secret}` });
+  } else {
+    const failures = (state.rests.get(key)?.failures ?? 0) + 1;
+    const restMs = Math.min(REST_LIMIT_MS, REST_MS * 2 ** (failures - 1));
+    state.rests.set(key, { failures, untilMs: ctx.clock.monotonicMs() + restMs });
+    ctx.log.warn('no certificate has come, and it is tried again', {
+      hosts,
+      why: outcome.error.message,
+    });
+  }
+  ctx.self.tell({ type: 'look' });
+}
+
+interface Means {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly signal: AbortSignal;
+}
+
+async function obtain(args: AcmeArguments, wish: AcmeWish, means: Means): Promise<Result<void>> {
+  const { client } = args;
+  const key = await accountKey(args, wish, means);
+  if (!key.ok) return key;
+  const answer = async (challenges: readonly AcmeChallenge[]): Promise<Result<void>> => {
+    if (challenges.length === 0) return ok(undefined);
+    const data = Object.fromEntries(challenges.map(({ token, answer: text }) => [token, text]));
+    const put = await putSecret(args, ACME_NAMESPACE, CHALLENGES_SECRET, 'Opaque', data, means);
+    if (put.ok) await wait(means.clock, SPREAD_MS);
+    return put;
+  };
+  const ordered = await client.order(wish, key.value, wish.hosts, answer, means.signal);
+  const kept = ordered.ok ? await keep(args, wish, ordered.value, means) : ordered;
+  const message = kept.ok
+    ? `Secret ${wish.secret} has a certificate for ${wish.hosts.join(', ')}`
+    : kept.error.message;
+  await note(args, wish, kept.ok, message, means);
+  return kept;
+}
+
+const keep = (
+  args: AcmeArguments,
+  { namespace, secret }: AcmeWish,
+  { chain, key }: AcmeCertificate,
+  means: Means,
+): Promise<Result<void>> =>
+  putSecret(
+    args,
+    namespace,
+    secret,
+    'kubernetes.io/tls',
+    { 'tls.crt': chain, 'tls.key': key },
+    means,
+  );
+
+/** One account for each authority, whoever has this duty. */
+async function accountKey(
+  args: AcmeArguments,
+  { server }: AcmeWish,
+  means: Means,
+): Promise<Result<string>> {
+  const name = `${ACCOUNT_SECRET}-${new URL(server).hostname.replace(/[^a-z0-9.-]/g, '-')}`;
+  const known = args.objects.view.get('Secret', ACME_NAMESPACE, name)?.data?.['key'];
+  if (known !== undefined) return ok(Buffer.from(known, 'base64').toString());
+  const key = args.client.createKey();
+  const put = await putSecret(args, ACME_NAMESPACE, name, 'Opaque', { key }, means);
+  return put.ok ? ok(key) : put;
+}
+
+async function putSecret(
+  args: AcmeArguments,
+  namespace: string,
+  name: string,
+  type: string,
+  texts: Readonly<Record<string, string>>,
+  { clock, random }: Means,
+): Promise<Result<void>> {
+  const entries = Object.entries(texts);
+  const data = Object.fromEntries(
+    entries.map(([key, text]) => [key, Buffer.from(text).toString('base64')]),
+  );
+  const old = args.objects.view.get('Secret', namespace, name);
+  if (old !== undefined)
+    return write(args, [{ type: 'update', kind: 'Secret', object: { ...old, data } }]);
+  const metadata = { name, namespace, labels: { [ACME_MARK]: 'true' } };
+  const given: Secret = { metadata, type, data };
+  const made = prepareCreate('Secret', given, { nowMs: clock.wallMs(), uid: randomUuid(random) });
+  if (!made.ok) throw new Error(`Secret ${namespace}/${name} is not valid: ${made.message}`);
+  return write(args, [{ type: 'create', kind: 'Secret', object: made.object }]);
+}
+
+async function note(
+  args: AcmeArguments,
+  { ingress }: AcmeWish,
+  isWell: boolean,
+  message: string,
+  { clock, random }: Means,
+): Promise<void> {
+  const [type, reason] = isWell
+    ? (['Normal', 'CertificateIssued'] as const)
+    : (['Warning', 'CertificateFailed'] as const);
+  const notes = [{ kind: 'Ingress', about: ingress, type, reason, message }] as const;
+  const moment = { nowMs: clock.wallMs(), random };
+  await write(args, noteWrites(args.objects.view, notes, NAME, moment));
+}
+
+async function write(
+  { objects, fence }: AcmeArguments,
+  writes: readonly ObjectWrite[],
+): Promise<Result<void>> {
+  if (writes.length === 0) return ok(undefined);
+  const also = { compare: [fenceCompare(fence)], success: [] };
+  const written = await objects.write(writes, also, { type: 'duty', duty: NAME });
+  return written.ok ? ok(undefined) : written;
+}
+
+export const acmeDuty = (
+  objects: Objects,
+  client: AcmeClient,
+  routes: RouteWatch,
+): DutyDefinition => ({
+  name: NAME,
+  writes: { Secret: ['create', 'update'] },
+  need: {
+    exists: () => objects.view.list('IngressClass').some((one) => authorityOf(one) !== undefined),
+    watch: (changed) => objects.view.watch(['IngressClass'], changed),
+  },
+  spawn: (spawn, fence) =>
+    spawn(workName(NAME, fence), acmeActor, { objects, client, routes, fence }, WORK_SUPERVISION),
+});

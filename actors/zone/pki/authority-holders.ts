@@ -1,0 +1,180 @@
+// Decides which peers hold the cluster's authority: voters, and learners until three peers do.
+//
+// Each holder encrypts it for peers that should have it and do not. The leader removes copies from those that should
+// not, once all others have theirs.
+//
+//   box in the log for this peer --opened--> held --box taken away--> forgotten
+//
+// A peer may have kept what it once had. Removing its copy keeps honest peers from holding keys without need, but does
+// not undo a theft.
+
+import type {
+  Compare,
+  KeyValue,
+  Store,
+  StoreStatus,
+  Transaction,
+} from '../../../consensus/index.ts';
+import { seal, unseal } from '../../../mesh/index.ts';
+import type { PeerId, SealingKey } from '../../../mesh/index.ts';
+import type { Clock, Logger, Timer } from '../../../runtime/index.ts';
+import { inNameOf } from '../../objects/store/object-store.ts';
+import { authorityPurpose, decodeAuthority, encodeAuthority } from './certificate-authority.ts';
+import type { Authority } from './certificate-authority.ts';
+import { base64 } from './base64.ts';
+import { watchAlways } from '../../objects/store/resumable-watch.ts';
+import {
+  authorityEnd,
+  authorityPrefix,
+  clusterKey,
+  parsePeer,
+  peerKey,
+  peersEnd,
+  peersPrefix,
+  sealedAuthorityKey,
+} from './records.ts';
+import type { PeerRecord } from './records.ts';
+
+/** If a copy could not be written to the log, it is tried again after this time, as the only holder might fail. */
+const SHARE_AGAIN_MS = 1_000;
+/** With fewer holders, the loss of one or two machines could lose the authority for good. */
+const HOLDERS_MIN = 3;
+
+export interface AuthorityKeeping {
+  /** The authority, if this peer has it. */
+  readonly current: () => Authority | undefined;
+  readonly stop: () => void;
+}
+
+export interface AuthorityKeepingOptions {
+  readonly store: Store;
+  readonly self: string;
+  readonly sealingKey: SealingKey;
+  readonly log: Logger;
+  readonly clock: Clock;
+  /** The authority of a new cluster, at its founder. */
+  readonly founded?: Authority | undefined;
+}
+
+/** The peers that should have it: all voters, and the first learners by id while there are few voters. */
+export function holdersOf({
+  voters,
+  learners,
+}: Pick<StoreStatus, 'voters' | 'learners'>): readonly PeerId[] {
+  const more = Math.max(0, HOLDERS_MIN - voters.length);
+  return [...voters, ...[...learners].sort().slice(0, more)];
+}
+
+const unchanged = ({ key, modRevision }: KeyValue): Compare => ({
+  target: 'mod',
+  key,
+  is: '=',
+  to: modRevision,
+});
+
+export function keepAuthority(options: AuthorityKeepingOptions): AuthorityKeeping {
+  const { store, self, sealingKey, log, clock } = options;
+  let held = options.founded;
+  /** The revision of this peer's copy in the log. A founder has the authority before the log does. */
+  let boxedAt = 0;
+  const underWay = new Set<string>();
+  let again: Timer | undefined;
+  let isStopped = false;
+
+  const open = (): void => {
+    const box = store.view.get(sealedAuthorityKey(self));
+    if (box === undefined) {
+      if (boxedAt > 0) held = undefined;
+      return;
+    }
+    // It changes when the authority is replaced.
+    if (boxedAt === box.modRevision) return;
+    boxedAt = box.modRevision;
+    const opened = unseal(sealingKey, authorityPurpose, Buffer.from(box.value, 'base64'));
+    const authority = opened.ok ? decodeAuthority(opened.value) : opened;
+    if (authority.ok) held = authority.value;
+    else log.error('the authority cannot be opened', { why: authority.error.message });
+  };
+
+  const write = (peer: PeerId, as: 'authority' | 'leader', transaction: Transaction): void => {
+    underWay.add(peer);
+    void store.transact(transaction, inNameOf({ type: as })).then((written) => {
+      underWay.delete(peer);
+      if ((written.ok && written.value.succeeded) || isStopped) return;
+      again?.cancel();
+      again = clock.setTimer(SHARE_AGAIN_MS, look);
+    });
+  };
+
+  const share = (): void => {
+    if (held === undefined) return;
+    for (const peer of holdersOf(store.status())) {
+      const key = sealedAuthorityKey(peer);
+      const record = store.view.get(peerKey(peer));
+      if (record === undefined || underWay.has(peer) || store.view.get(key) !== undefined) continue;
+      const parsed = parsePeer(record.value);
+      const box = parsed.endedAtMs === undefined ? sealedTo(parsed, held) : undefined;
+      if (box === undefined) continue;
+      const cluster = store.view.get(clusterKey);
+      write(peer, 'authority', {
+        compare: [
+          // Fails if the authority was replaced meanwhile.
+          ...(cluster === undefined ? [] : [unchanged(cluster)]),
+          { target: 'create', key, is: '=', to: 0 },
+          // Fails if the peer was removed meanwhile.
+          unchanged(record),
+        ],
+        success: [{ type: 'put', key, value: base64(box) }],
+      });
+    }
+  };
+
+  /** Copies are removed only when every peer that should have one does, since all holders are needed until then. */
+  const takeAway = (): void => {
+    const status = store.status();
+    if (held === undefined || status.role !== 'leader') return;
+    const holders = holdersOf(status);
+    const boxes = store.view.range(authorityPrefix, authorityEnd).kvs;
+    const boxed = boxes.map(({ key }) => key.slice(authorityPrefix.length));
+    if (!holders.every((peer) => boxed.includes(peer))) return;
+    for (const { key, modRevision } of boxes) {
+      const peer = key.slice(authorityPrefix.length);
+      if (holders.includes(peer) || underWay.has(peer)) continue;
+      write(peer, 'leader', {
+        compare: [{ target: 'mod', key, is: '=', to: modRevision }],
+        success: [{ type: 'delete', key }],
+      });
+    }
+  };
+
+  /** Undefined for an invalid key of that peer. This runs while the log is applied and must not throw. */
+  const sealedTo = ({ peer, sealingKey: key }: PeerRecord, authority: Authority) => {
+    try {
+      return seal(Buffer.from(key, 'base64'), authorityPurpose, encodeAuthority(authority));
+    } catch (error) {
+      log.error('the authority cannot be sealed to a voter', { peer, why: String(error) });
+      return undefined;
+    }
+  };
+
+  const look = (): void => {
+    open();
+    share();
+    takeAway();
+  };
+  const watcher = { events: look, skipped: look };
+  const stops = [
+    store.onStatus(look),
+    watchAlways(store, peersPrefix, peersEnd, watcher),
+    watchAlways(store, authorityPrefix, authorityEnd, watcher),
+  ];
+  look();
+  return {
+    current: () => held,
+    stop: () => {
+      isStopped = true;
+      again?.cancel();
+      stops.forEach((stop) => stop());
+    },
+  };
+}

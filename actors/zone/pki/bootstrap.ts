@@ -1,0 +1,167 @@
+// Founds a cluster: its authority, its first member, and the first records of its log.
+
+import type { Operation, Store } from '../../../consensus/index.ts';
+import { seal } from '../../../mesh/index.ts';
+import type { Identity } from '../../../mesh/index.ts';
+import type { Clock, Random } from '../../../runtime/index.ts';
+import { randomHex, randomUuid } from '../../../runtime/index.ts';
+import type { KindName } from '../../kinds/kinds.ts';
+import { SYSTEM_PRIORITY_CLASSES } from '../../kinds/scheduling/priority-class.ts';
+import { prepareCreate } from '../../kinds/write-preparation.ts';
+import type { Ranges } from '../../objects/routing/range-rules.ts';
+import { apiAddressOf, FIRST_NETWORK, networkKey } from '../../objects/routing/zone-network.ts';
+import type { Objects, ObjectWrite } from '../../objects/objects.ts';
+import { authorityPurpose, decodeAuthority, encodeAuthority } from './certificate-authority.ts';
+import type { Authority, AuthorityKeys } from './certificate-authority.ts';
+import { base64 } from './base64.ts';
+import type { Credentials } from './file-credentials.ts';
+import { createAuthority } from './new-authority.ts';
+import type { Issuer } from './certificate-issuer.ts';
+import { clusterKey, nameKey, peerKey, sealedAuthorityKey } from './records.ts';
+import type { ClusterRecord, PeerRecord } from './records.ts';
+import { apiKeyOf, createRequest } from './x509-authority.ts';
+
+export interface Founder {
+  readonly identity: Identity;
+  readonly name: string;
+  readonly zone: string;
+  readonly addresses: readonly string[];
+}
+
+/**
+ * Founds a cluster with one member. Its credentials are like those of a joiner, and contain the authority until the
+ * log has it.
+ */
+export async function foundCluster(
+  founder: Founder,
+  { services, pods }: Ranges,
+  issuer: Issuer,
+  clock: Clock,
+  random: Random,
+): Promise<Credentials> {
+  const cluster = `skein-${randomHex(random, 4)}`;
+  const { keys, shown } = await createAuthority(cluster, clock.wallMs());
+  const ranges = { services: [...services], pods: [...pods] };
+  const record = { name: cluster, ...shown };
+  const apiAddress = apiAddressOf({ ...FIRST_NETWORK, ...ranges });
+  const credentials = await founderCredentials(founder, record, keys, issuer, apiAddress);
+  return { ...credentials, founding: base64(encodeAuthority(keys)), ranges };
+}
+
+/** The credentials that the first peer of a zone signs for itself. Rejects with invalid. */
+export async function founderCredentials(
+  founder: Founder,
+  { name: cluster, membershipKey, apiAuthority }: ClusterRecord,
+  keys: AuthorityKeys,
+  issuer: Issuer,
+  apiAddress: string,
+): Promise<Credentials> {
+  const { peer } = founder.identity;
+  const request = await createRequest(founder.name);
+  const serving = await issuer.serving(
+    keys,
+    { ...founder, servingRequest: request.request },
+    apiAddress,
+  );
+  if (!serving.ok) throw serving.error;
+  return {
+    version: 1,
+    cluster,
+    zone: founder.zone,
+    name: founder.name,
+    membership: base64(
+      issuer.membership(keys, { cluster, peer, zone: founder.zone, notBeforeMs: 0 }),
+    ),
+    membershipKey,
+    apiKey: base64(apiKeyOf(apiAuthority)),
+    apiAuthority,
+    servingCertificate: serving.value,
+    servingKey: request.key,
+    introductions: [],
+  };
+}
+
+/** The authority of a founder that is not in its log yet. */
+export function foundingAuthority({ founding }: Credentials): Authority | undefined {
+  if (founding === undefined) return undefined;
+  const decoded = decodeAuthority(Buffer.from(founding, 'base64'));
+  if (!decoded.ok) throw decoded.error;
+  return decoded.value;
+}
+
+const firstNamespaces = ['default', 'kube-system', 'kube-public', 'kube-node-lease'];
+
+/**
+ * Writes the first records of a cluster in one transaction: the cluster's own, its networks, the authority encrypted
+ * for the founder, the founder as a member, the first namespaces and the system's priority classes. False when it must be
+ * tried again.
+ */
+export async function writeFounding(
+  founder: Founder,
+  credentials: Credentials,
+  authority: Authority,
+  ports: {
+    readonly store: Store;
+    readonly objects: Objects;
+    readonly clock: Clock;
+    readonly random: Random;
+  },
+): Promise<boolean> {
+  const { store, objects, clock, random } = ports;
+  if (store.view.get(clusterKey) !== undefined) return true;
+  const cluster: ClusterRecord = {
+    name: credentials.cluster,
+    membershipKey: credentials.membershipKey,
+    apiAuthority: credentials.apiAuthority,
+  };
+  const born = (kind: KindName, given: object): ObjectWrite =>
+    creation(kind, given, clock.wallMs(), randomUuid(random));
+  const written = await objects.write(
+    [
+      ...firstNamespaces.map((name) => born('Namespace', { metadata: { name } })),
+      ...SYSTEM_PRIORITY_CLASSES.map((one) => born('PriorityClass', one)),
+    ],
+    {
+      compare: [{ target: 'create', key: clusterKey, is: '=', to: 0 }],
+      success: [
+        put(clusterKey, JSON.stringify(cluster)),
+        put(networkKey, JSON.stringify({ ...FIRST_NETWORK, ...credentials.ranges })),
+        ...founderRecords(founder, authority, clock.wallMs()),
+      ],
+    },
+    { type: 'leader' },
+  );
+  return written.ok;
+}
+
+/** The founder as a member, and the authority encrypted for it. */
+export function founderRecords(
+  founder: Founder,
+  authority: Authority,
+  nowMs: number,
+): readonly Operation[] {
+  const { peer, sealing } = founder.identity;
+  const member: PeerRecord = {
+    peer,
+    name: founder.name,
+    zone: founder.zone,
+    addresses: founder.addresses,
+    sealingKey: base64(sealing.publicKey),
+    admittedAtMs: nowMs,
+    rights: 'administrator',
+  };
+  const sealed = seal(sealing.publicKey, authorityPurpose, encodeAuthority(authority));
+  return [
+    put(peerKey(peer), JSON.stringify(member)),
+    put(nameKey(founder.name), peer),
+    put(sealedAuthorityKey(peer), base64(sealed)),
+  ];
+}
+
+const put = (key: string, value: string): Operation => ({ type: 'put', key, value });
+
+function creation(kind: KindName, given: object, nowMs: number, uid: string): ObjectWrite {
+  const prepared = prepareCreate(kind, given, { nowMs, uid });
+  if (!prepared.ok) throw new Error(`a first object is not valid: ${prepared.message}`);
+  return { type: 'create', kind, object: prepared.object };
+}

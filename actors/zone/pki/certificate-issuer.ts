@@ -1,0 +1,121 @@
+// Issues the certificates that the authority signs: for members, for API servers and for API clients.
+
+import { issueCertificate, signEd25519 } from '../../../mesh/index.ts';
+import type { JoinRequest, PeerId } from '../../../mesh/index.ts';
+import type { Clock, Random, Result } from '../../../runtime/index.ts';
+import { failed, ok, randomHex, SkeinError } from '../../../runtime/index.ts';
+import type { AccountAlgorithm, AccountClaims } from '../../objects/pki/account-claims.ts';
+import { issueAccountToken } from './account-token.ts';
+import type { AuthorityKeys } from './certificate-authority.ts';
+import { issueBearerToken } from './bearer-token.ts';
+import type { BearerClaims } from './bearer-token.ts';
+import {
+  generationOf,
+  signClient,
+  signEs256,
+  signServing,
+  validity,
+  WRITTEN_MS,
+} from './x509-authority.ts';
+import type { ClientSubject } from './x509-authority.ts';
+
+/** How long certificates are valid. */
+export interface Lifetimes {
+  readonly membershipMs: number;
+  readonly servingMs: number;
+  readonly clientMs: number;
+}
+
+const DAY_MS = 86_400_000;
+
+/** After a recovery from an old copy, a peer may be on nobody's list. Its API can still be reached for a year. */
+export const usualLifetimes: Lifetimes = {
+  membershipMs: 400 * DAY_MS,
+  servingMs: 365 * DAY_MS,
+  clientMs: 365 * DAY_MS,
+};
+
+export interface Issuer {
+  readonly membership: (
+    authority: AuthorityKeys,
+    claims: {
+      readonly cluster: string;
+      readonly peer: PeerId;
+      readonly zone: string;
+      /** The certificate is valid from now, but not before this time. */
+      readonly notBeforeMs: number;
+    },
+  ) => Uint8Array;
+  /**
+   * For a peer's API, which containers reach at `apiAddress`. Errors: invalid, when the request was not signed with its
+   * own key.
+   */
+  readonly serving: (
+    authority: AuthorityKeys,
+    request: Pick<JoinRequest, 'name' | 'addresses' | 'servingRequest'>,
+    apiAddress: string,
+  ) => Promise<Result<string>>;
+  /** Signs a bearer token for the API. */
+  readonly bearer: (authority: AuthorityKeys, claims: BearerClaims) => string;
+  /** Signs a token for a ServiceAccount. */
+  readonly account: (
+    authority: AuthorityKeys,
+    claims: AccountClaims,
+    algorithm: AccountAlgorithm,
+  ) => string;
+  /** Valid for `lifeMs`, if that is shorter than the default. */
+  readonly client: (
+    authority: AuthorityKeys,
+    request: string,
+    subject: ClientSubject,
+    lifeMs?: number,
+  ) => Promise<Result<string>>;
+}
+
+export function createIssuer(
+  clock: Clock,
+  random: Random,
+  lifetimes: Lifetimes = usualLifetimes,
+): Issuer {
+  return {
+    membership: (authority, { cluster, peer, zone, notBeforeMs }) => {
+      const notBefore = Math.max(clock.wallMs(), notBeforeMs);
+      const notAfter = Math.max(notBefore, WRITTEN_MS) + lifetimes.membershipMs;
+      const serial = randomHex(random, 8);
+      return issueCertificate({ v: 1, cluster, peer, zone, notBefore, notAfter, serial }, (bytes) =>
+        signEd25519(authority.membershipSeed, bytes),
+      );
+    },
+    bearer: (authority, claims) =>
+      issueBearerToken(claims, (bytes) => signEd25519(authority.membershipSeed, bytes)),
+    account: (authority, claims, algorithm) => {
+      const sign = (bytes: Uint8Array): Uint8Array =>
+        algorithm === 'ES256'
+          ? signEs256(authority.api, bytes)
+          : signEd25519(authority.membershipSeed, bytes);
+      return issueAccountToken(claims, sign, algorithm, generationOf(authority.api.certificate));
+    },
+    serving: (authority, { name, addresses, servingRequest }, apiAddress) => {
+      const hosts = addresses.map((address) =>
+        address.replace(/:\d+$/, '').replace(/^\[|\]$/g, ''),
+      );
+      const period = validity(clock.wallMs(), lifetimes.servingMs);
+      return signed(
+        signServing(authority.api, servingRequest, name, [apiAddress, ...hosts], period),
+      );
+    },
+    client: (authority, request, subject, lifeMs = Infinity) => {
+      const period = validity(clock.wallMs(), Math.min(lifeMs, lifetimes.clientMs));
+      return signed(signClient(authority.api, request, subject, period));
+    },
+  };
+}
+
+async function signed(certificate: Promise<string>): Promise<Result<string>> {
+  try {
+    return ok(await certificate);
+  } catch (error) {
+    const reason = error instanceof Error ? error.message : String(error);
+    return failed(new SkeinError('invalid', `the certificate request was refused: ${reason}`));
+  }
+}

@@ -1,0 +1,85 @@
+// Decides whether a zone may be tied to this one: from the token's record to a transaction or a refusal. Pure.
+
+import type { KeyValue, Transaction } from '../../../consensus/index.ts';
+import type { TieRequest } from '../../../mesh/index.ts';
+import { failed, ok, SkeinError } from '../../../runtime/index.ts';
+import type { Result } from '../../../runtime/index.ts';
+import type { ZoneEntry } from '../../objects/federation/charter.ts';
+import { tokenKey } from './records.ts';
+import type { TokenRecord } from './records.ts';
+import { usableToken } from './token-redemption.ts';
+
+export type TieProofCheck = (publicKey: Uint8Array, request: TieRequest) => boolean;
+
+/** What the charter gets to know of the new zone. */
+export interface NewZone {
+  readonly name: string;
+  readonly entry: ZoneEntry;
+}
+
+export interface TieDecision {
+  readonly zone: NewZone;
+  /** Counts a use of the token; absent when this zone has used it already and asks again. */
+  readonly transaction?: Transaction;
+}
+
+/** Errors: unauthorized, forbidden (the token is for machines), invalid (the entry). */
+export function decideTie(
+  request: TieRequest,
+  found: KeyValue | undefined,
+  checkProof: TieProofCheck,
+  nowMs: number,
+): Result<TieDecision> {
+  const { tokenId: id, name } = request;
+  const entry = readEntry(request.entry);
+  if (entry === undefined) {
+    return failed(new SkeinError('invalid', `zone ${name} does not say who it is`));
+  }
+  const known = found && (JSON.parse(found.value) as TokenRecord).newZone;
+  const isRepeated = known?.tied.includes(entry.cluster) === true;
+  const isProven = (publicKey: Uint8Array): boolean => checkProof(publicKey, request);
+  const token = usableToken(id, found, isRepeated, isProven, nowMs);
+  if (!token.ok) return token;
+  const { newZone, usesLeft } = token.value;
+  if (newZone === undefined) {
+    const sentence = `the token ${id} lets machines into a zone, and no new zone: skein token create --new-zone ${name} makes one that does`;
+    return failed(new SkeinError('forbidden', sentence));
+  }
+  const { isWitness } = newZone;
+  const zone = { name, entry: { ...entry, ...(isWitness && { isWitness }) } };
+  if (isRepeated) return ok({ zone });
+  const key = tokenKey(id);
+  const next: TokenRecord = {
+    ...token.value,
+    newZone: { ...newZone, tied: [...newZone.tied, entry.cluster] },
+    usesLeft: usesLeft - 1,
+  };
+  const transaction: Transaction = {
+    compare: [{ target: 'mod', key, is: '=', to: found!.modRevision }],
+    success: [{ type: 'put', key, value: JSON.stringify(next) }],
+  };
+  return ok({ zone, transaction });
+}
+
+/** A zone says itself who it is, and nothing of its part among the others. */
+function readEntry(text: string): ZoneEntry | undefined {
+  let said: Partial<ZoneEntry> | null;
+  try {
+    said = JSON.parse(text) as typeof said;
+  } catch {
+    return undefined;
+  }
+  const { cluster, membershipKey, apiAuthority, addresses } = said ?? {};
+  const isWhole =
+    [cluster, membershipKey, apiAuthority].every((one) => typeof one === 'string') &&
+    Array.isArray(addresses) &&
+    addresses.every((one) => typeof one === 'string');
+  return isWhole
+    ? {
+        cluster: cluster!,
+        membershipKey: membershipKey!,
+        apiAuthority: apiAuthority!,
+        addresses,
+      }
+    : undefined;
+}

@@ -1,0 +1,95 @@
+// Keeps the administrator's kubeconfig in the data directory, with a certificate of its own and this peer's address.
+
+import { readFileSync } from 'node:fs';
+import { z } from 'zod';
+import { writePrivateFile } from '../../../mesh/index.ts';
+import type { Result } from '../../../runtime/index.ts';
+import { ok } from '../../../runtime/index.ts';
+import { adminKubeconfig } from './admin-kubeconfig.ts';
+import type { Admission } from './joining.ts';
+import type { MemberRights } from './records.ts';
+import { administratorOf, nodeUser } from './signing-rights.ts';
+import { createRequest, isFor, isSignedBy, LONG_EXPIRED, periodOf } from './x509-authority.ts';
+import type { KeyedCertificate, Validity } from './x509-authority.ts';
+
+const schema = z.object({ certificate: z.string(), key: z.string() });
+
+export interface KubeconfigPlace {
+  /** The path of the kubeconfig; the certificate is beside it. */
+  readonly path: string;
+  readonly cluster: string;
+  readonly name: string;
+  readonly server: string;
+  readonly apiAuthority: string;
+}
+
+/**
+ * Writes the kubeconfig, unless it is already correct, so that a peer can start on a full disk. Asks the authority for
+ * a certificate only the first time. Errors: those of signClient.
+ */
+export async function ensureAdminKubeconfig(
+  place: KubeconfigPlace,
+  admission: Pick<Admission, 'signClient'>,
+): Promise<Result<void>> {
+  const client = readClient(clientPathOf(place));
+  return client === undefined ? renewAdminKubeconfig(place, admission) : write(place, client);
+}
+
+/** Gets a new certificate and writes the kubeconfig with it. Errors: those of signClient. Rejects with unavailable. */
+export async function renewAdminKubeconfig(
+  place: KubeconfigPlace,
+  admission: Pick<Admission, 'signClient'>,
+): Promise<Result<void>> {
+  const subject = administratorOf(place.name);
+  const { request, key } = await createRequest(subject.user);
+  const signed = await admission.signClient(request, subject);
+  if (!signed.ok) return signed;
+  const client = { certificate: signed.value, key };
+  await writePrivateFile(clientPathOf(place), JSON.stringify(client));
+  return write(place, client);
+}
+
+/**
+ * The lifetime of the present certificate. It counts as long expired if it was removed or damaged, or if this machine
+ * has become an administrator since, or if another authority than this one (PEM) has signed it.
+ */
+export function adminPeriod(
+  place: Pick<KubeconfigPlace, 'path' | 'name'>,
+  rights: MemberRights,
+  authority: string,
+): Validity {
+  try {
+    const { certificate } = readClient(clientPathOf(place))!;
+    const isOfNode = isFor(certificate, nodeUser(place.name));
+    const isOld = (rights === 'administrator' && isOfNode) || !isSignedBy(certificate, authority);
+    return isOld ? LONG_EXPIRED : periodOf(certificate);
+  } catch {
+    return LONG_EXPIRED;
+  }
+}
+
+const clientPathOf = ({ path }: Pick<KubeconfigPlace, 'path'>): string => `${path}.client.json`;
+
+async function write(place: KubeconfigPlace, client: KeyedCertificate): Promise<Result<void>> {
+  const text = adminKubeconfig({ ...place, client });
+  if (textOf(place.path) !== text) await writePrivateFile(place.path, text);
+  return ok(undefined);
+}
+
+/** An unreadable file is written again, and that reports what is wrong. */
+function textOf(path: string): string | undefined {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch {
+    return undefined;
+  }
+}
+
+function readClient(path: string): KeyedCertificate | undefined {
+  try {
+    return schema.parse(JSON.parse(readFileSync(path, 'utf8')));
+  } catch {
+    // The file is missing or damaged, so a new certificate is signed.
+    return undefined;
+  }
+}

@@ -1,0 +1,101 @@
+// The duty that makes the front-proxy Secret, and renews it before its certificate ends.
+
+import type { Secret } from 'kubernetes-types/core/v1.d.ts';
+import { failed, ok, randomUuid, SkeinError } from '../../../../runtime/index.ts';
+import type { Actor, Context, Result } from '../../../../runtime/index.ts';
+import { prepareCreate } from '../../../kinds/write-preparation.ts';
+import type { Objects, ObjectWrite } from '../../../objects/objects.ts';
+import { FRONT_PROXY, frontProxySecret } from '../../../objects/routing/services/front-proxy.ts';
+import { fenceCompare, WORK_SUPERVISION, workName } from '../../duties/duty.ts';
+import type { DutyDefinition, Fence } from '../../duties/duty.ts';
+
+const NAME = 'front-proxy';
+const DAY_MS = 86_400_000;
+/** A peer that starts has more urgent things to do than to make keys. */
+const FIRST_MS = 2_000;
+/** After a failure, such as keys of Secrets that are still missing. */
+const AGAIN_MS = 5_000;
+
+/** The data of the Secret; undefined when that of `old` holds on. */
+export type MakeFrontProxyKeys = (
+  old: Secret | undefined,
+  nowMs: number,
+) => Promise<Record<string, string> | undefined>;
+
+interface FrontProxyArguments {
+  readonly objects: Objects;
+  readonly make: MakeFrontProxyKeys;
+  readonly fence: Fence;
+}
+
+type FrontProxyMessage =
+  | { readonly type: 'look' }
+  | { readonly type: 'done'; readonly outcome: Result<unknown> };
+
+interface FrontProxyState extends FrontProxyArguments {
+  readonly isBusy: boolean;
+  readonly stop: () => void;
+}
+
+async function keep(
+  { objects, make, fence }: FrontProxyArguments,
+  ctx: Pick<Context<never>, 'clock' | 'random'>,
+): Promise<Result<unknown>> {
+  const { namespace, name } = FRONT_PROXY;
+  const found = objects.view.get('Secret', namespace, name);
+  const old = frontProxySecret(objects.view);
+  if (found !== undefined && old === undefined) {
+    return failed(new SkeinError('unavailable', 'this peer cannot open Secrets yet'));
+  }
+  const nowMs = ctx.clock.wallMs();
+  const data = await make(old, nowMs);
+  if (data === undefined) return ok(undefined);
+  const write = ((): ObjectWrite => {
+    if (old !== undefined) return { type: 'update', kind: 'Secret', object: { ...old, data } };
+    const given = { metadata: { namespace, name }, type: 'kubernetes.io/tls', data };
+    const made = prepareCreate('Secret', given, { nowMs, uid: randomUuid(ctx.random) });
+    if (!made.ok) throw new Error(`the front-proxy Secret is not valid: ${made.message}`);
+    return { type: 'create', kind: 'Secret', object: made.object };
+  })();
+  const also = { compare: [fenceCompare(fence)], success: [] };
+  return objects.write([write], also, { type: 'duty', duty: NAME });
+}
+
+const frontProxyActor: Actor<FrontProxyMessage, FrontProxyState, FrontProxyArguments> = {
+  start: (args, ctx) => {
+    const look = (): void => ctx.self.tell({ type: 'look' });
+    const stop = args.objects.view.watch(['Secret'], ({ key }) => {
+      if (key.name === FRONT_PROXY.name && key.namespace === FRONT_PROXY.namespace) look();
+    });
+    ctx.after('look', FIRST_MS, { type: 'look' });
+    return { ...args, isBusy: false, stop };
+  },
+  receive: (state, message, ctx) => {
+    if (message.type === 'look') {
+      if (state.isBusy) return state;
+      ctx.run(
+        () => keep(state, ctx),
+        (outcome) => ({ type: 'done', outcome }),
+      );
+      return { ...state, isBusy: true };
+    }
+    const { outcome } = message;
+    if (!outcome.ok) {
+      ctx.log.debug('the front-proxy Secret is not kept yet', { why: outcome.error.message });
+    }
+    ctx.after('look', outcome.ok ? DAY_MS : AGAIN_MS, { type: 'look' });
+    return { ...state, isBusy: false };
+  },
+  stopped: ({ stop }) => stop(),
+};
+
+export const frontProxyDuty = (objects: Objects, make: MakeFrontProxyKeys): DutyDefinition => ({
+  name: NAME,
+  writes: { Secret: ['create', 'update'] },
+  refuse: ({ kind, namespace, name }) =>
+    kind !== 'Secret' || (namespace === FRONT_PROXY.namespace && name === FRONT_PROXY.name)
+      ? undefined
+      : `the duty ${NAME} writes no other Secret`,
+  spawn: (spawn, fence) =>
+    spawn(workName(NAME, fence), frontProxyActor, { objects, make, fence }, WORK_SUPERVISION),
+});

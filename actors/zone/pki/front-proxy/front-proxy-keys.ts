@@ -1,0 +1,49 @@
+// Makes the keys with which peers prove themselves to API servers of users.
+//
+// Whoever has such a certificate can be anybody at those servers. So it comes from an authority of its own, which this
+// API does not trust.
+
+import type { Secret } from 'kubernetes-types/core/v1.d.ts';
+import { FRONT_PROXY } from '../../../objects/routing/services/front-proxy.ts';
+import { createApiAuthority, issueClient, periodOf, validity } from '../x509-authority.ts';
+import type { KeyedCertificate } from '../x509-authority.ts';
+
+/** Ten years for the authority, which servers learn when they start, and one for the certificate. */
+const AUTHORITY_LIFE_MS = 3_650 * 86_400_000;
+const CLIENT_LIFE_MS = 365 * 86_400_000;
+
+const isAgeing = (certificate: string, lifeMs: number, nowMs: number): boolean =>
+  periodOf(certificate).notAfterMs - nowMs < lifeMs / 3;
+
+const textOf = ({ data }: Secret, field: string): string =>
+  Buffer.from(data?.[field] ?? '', 'base64').toString();
+
+function authorityIn(secret: Secret | undefined, nowMs: number): KeyedCertificate | undefined {
+  if (secret === undefined) return undefined;
+  const authority = { certificate: textOf(secret, 'ca.crt'), key: textOf(secret, 'ca.key') };
+  return isAgeing(authority.certificate, AUTHORITY_LIFE_MS, nowMs) ? undefined : authority;
+}
+
+/** The data of the Secret; undefined when that of `old` holds on. */
+export async function frontProxyKeys(
+  old: Secret | undefined,
+  nowMs: number,
+): Promise<Record<string, string> | undefined> {
+  const kept = authorityIn(old, nowMs);
+  if (kept !== undefined && !isAgeing(textOf(old!, 'tls.crt'), CLIENT_LIFE_MS, nowMs)) {
+    return undefined;
+  }
+  const authority =
+    kept ?? (await createApiAuthority('front-proxy', validity(nowMs, AUTHORITY_LIFE_MS)));
+  const subject = { user: FRONT_PROXY.user, groups: [] };
+  const client = await issueClient(authority, subject, validity(nowMs, CLIENT_LIFE_MS));
+  const texts = {
+    'ca.crt': authority.certificate,
+    'ca.key': authority.key,
+    'tls.crt': client.certificate,
+    'tls.key': client.key,
+  };
+  return Object.fromEntries(
+    Object.entries(texts).map(([name, text]) => [name, Buffer.from(text).toString('base64')]),
+  );
+}

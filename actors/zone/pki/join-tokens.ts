@@ -1,0 +1,129 @@
+// Join tokens: made, listed and revoked. The log keeps their public keys; only the user gets the text.
+
+import type { KeyValue, Store, StoreView, Transaction } from '../../../consensus/index.ts';
+import { formatToken, generateToken, tokenKey as keyOfSecret } from '../../../mesh/index.ts';
+import type { Clock, Result } from '../../../runtime/index.ts';
+import { failed, ok, SkeinError } from '../../../runtime/index.ts';
+import type { Behalf } from '../../objects/store/write-origin.ts';
+import { inNameOf } from '../../objects/store/object-store.ts';
+import { base64 } from './base64.ts';
+import { parseToken, tokenKey, tokensEnd, tokensPrefix } from './records.ts';
+import type { MemberRights, TokenRecord } from './records.ts';
+
+/** The most tokens in the log, including those that expired within the last week. */
+const TOKENS_LIMIT = 1_000;
+/** How often a decision is repeated when a use of the token was counted meanwhile. */
+const ATTEMPTS_LIMIT = 8;
+
+export interface NewToken {
+  readonly token: string;
+  /** Milliseconds since the Unix epoch. */
+  readonly expiresAtMs: number;
+}
+
+export interface TokenWish {
+  readonly ttlMs: number;
+  readonly uses: number;
+  readonly zone: string;
+  readonly rights: MemberRights;
+  /** Lets in a new zone with the name of `zone`, and no machines. */
+  readonly newZone?: { readonly isWitness: boolean };
+  /** The user who creates the token. */
+  readonly createdBy: string;
+  /** On whose behalf it is written, for the leader's check. */
+  readonly behalf: Behalf;
+}
+
+export type TokenState = 'usable' | 'used-up' | 'expired' | 'revoked';
+
+/** A token without its secret, which is not stored anywhere. */
+export interface TokenNote extends Omit<TokenRecord, 'publicKey'> {
+  readonly id: string;
+  readonly state: TokenState;
+}
+
+/** Errors: overloaded (too many tokens), conflict, and those of `transact`. */
+export async function createJoinToken(
+  store: Store,
+  clock: Clock,
+  authorityHash: Uint8Array,
+  wish: TokenWish,
+): Promise<Result<NewToken>> {
+  if (store.view.count(tokensPrefix, tokensEnd) >= TOKENS_LIMIT) {
+    const sentence = `the log holds ${TOKENS_LIMIT} join tokens, and no more: use one that is there (skein token list), or wait until some are collected, a week after they expire`;
+    return failed(new SkeinError('overloaded', sentence));
+  }
+  const { newZone } = wish;
+  const generated = generateToken(authorityHash);
+  const token = newZone === undefined ? generated : { ...generated, newZone: wish.zone };
+  const createdAtMs = clock.wallMs();
+  const expiresAtMs = createdAtMs + wish.ttlMs;
+  const { uses, zone, rights, createdBy } = wish;
+  const record: TokenRecord = {
+    publicKey: base64(keyOfSecret(token.secret).publicKey),
+    zone,
+    rights,
+    ...(newZone !== undefined && {
+      newZone: { ...(newZone.isWitness && { isWitness: true }), tied: [] },
+    }),
+    uses,
+    usesLeft: uses,
+    createdBy,
+    createdAtMs,
+    expiresAtMs,
+  };
+  const key = tokenKey(token.id);
+  const transaction: Transaction = {
+    compare: [{ target: 'create', key, is: '=', to: 0 }],
+    success: [{ type: 'put', key, value: JSON.stringify(record) }],
+  };
+  const written = await store.transact(transaction, inNameOf(wish.behalf));
+  if (!written.ok) return written;
+  if (written.value.succeeded) return ok({ token: formatToken(token), expiresAtMs });
+  return failed(new SkeinError('conflict', 'a token of this id exists already: ask again'));
+}
+
+/** All tokens in the log, by id. */
+export const listJoinTokens = (view: StoreView, nowMs: number): readonly TokenNote[] =>
+  view.range(tokensPrefix, tokensEnd).kvs.map((kv) => noteOf(kv, nowMs));
+
+/** Revokes a token for every peer at once. Errors: not-found, conflict, and those of `transact`. */
+export async function revokeJoinToken(
+  store: Store,
+  clock: Clock,
+  id: string,
+  behalf: Behalf,
+): Promise<Result<TokenNote>> {
+  const key = tokenKey(id);
+  for (let attempt = 0; attempt < ATTEMPTS_LIMIT; attempt++) {
+    const kv = store.view.get(key);
+    if (kv === undefined) {
+      return failed(new SkeinError('not-found', `no join token has the id ${id}`));
+    }
+    const record = parseToken(kv.value);
+    if (record.revokedAtMs !== undefined) return ok(noteOf(kv, clock.wallMs()));
+    const value = JSON.stringify({ ...record, revokedAtMs: clock.wallMs() } satisfies TokenRecord);
+    const transaction: Transaction = {
+      compare: [{ target: 'mod', key, is: '=', to: kv.modRevision }],
+      success: [{ type: 'put', key, value }],
+    };
+    const written = await store.transact(transaction, inNameOf(behalf));
+    if (!written.ok) return written;
+    if (written.value.succeeded) return ok(noteOf({ key, value }, clock.wallMs()));
+  }
+  return failed(new SkeinError('conflict', `many peers join with the token ${id}: ask again`));
+}
+
+function noteOf({ key, value }: Pick<KeyValue, 'key' | 'value'>, nowMs: number): TokenNote {
+  const { publicKey: _, ...record } = parseToken(value);
+  return { ...record, id: key.slice(tokensPrefix.length), state: stateOf(record, nowMs) };
+}
+
+function stateOf(
+  { revokedAtMs, expiresAtMs, usesLeft }: Omit<TokenRecord, 'publicKey'>,
+  nowMs: number,
+): TokenState {
+  if (revokedAtMs !== undefined) return 'revoked';
+  if (expiresAtMs <= nowMs) return 'expired';
+  return usesLeft < 1 ? 'used-up' : 'usable';
+}

@@ -1,0 +1,67 @@
+// Handles other peers' requests for admission and certificates. `joining.ts` does the work.
+
+import { admissionProtocol } from './joining-protocol.ts';
+import { doorOf, parseAddress } from '../../../runtime/index.ts';
+import type { Answer, AdmissionMessage } from './joining-protocol.ts';
+import type { Actor, ActorRef, Result } from '../../../runtime/index.ts';
+import type { Admission } from './joining.ts';
+import type { SigningDesk } from './signer.ts';
+
+type Answered = {
+  readonly type: 'answered';
+  readonly replyTo: ActorRef<Answer<unknown>>;
+  readonly answer: Result<unknown>;
+};
+
+/** What others ask to be signed goes to the desk, which knows what each may have. */
+export interface Counter {
+  readonly admission: Pick<Admission, 'redeem' | 'redeemTie' | 'renew'>;
+  readonly desk: SigningDesk;
+}
+
+export const admissionActor: Actor<AdmissionMessage | Answered, Counter, Counter> = {
+  mailboxLimit: 1_000,
+  ...doorOf(admissionProtocol),
+  start: (counter) => counter,
+  receive: (counter, message, ctx) => {
+    if (message.type === 'answered') {
+      message.replyTo.tell(plain(message.answer));
+      return counter;
+    }
+    const replyTo = message.replyTo as ActorRef<Answer<unknown>>;
+    ctx.run(
+      () => answer(counter, message),
+      (outcome) => ({ type: 'answered', replyTo, answer: outcome }),
+    );
+    return counter;
+  },
+};
+
+function answer({ admission, desk }: Counter, message: AdmissionMessage): Promise<Result<unknown>> {
+  // The answer goes to whom it is judged for, whoever sent the question.
+  const asker = parseAddress(message.replyTo.address)?.peer ?? '';
+  switch (message.type) {
+    case 'redeem':
+      return admission.redeem(message.request);
+    case 'redeem-tie':
+      return admission.redeemTie(message.request);
+    case 'renew':
+      return admission.renew(message.wish);
+    case 'secret-keys':
+      return Promise.resolve(desk.secretKeys(asker));
+    case 'sign-bearer':
+      return desk.bearer(asker, message.claims);
+    case 'sign-account':
+      return desk.account(asker, message.claims, message.proof);
+    case 'sign-client':
+      return desk.client(asker, message.request, message.subject, message.lifeMs);
+  }
+}
+
+const plain = (result: Result<unknown>): Answer<unknown> =>
+  result.ok
+    ? result
+    : {
+        ok: false,
+        error: { code: result.error.code, message: result.error.message } as never,
+      };

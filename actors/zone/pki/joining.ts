@@ -1,0 +1,272 @@
+// Admits peers and signs certificates: here when this peer holds the authority, else through a peer that does.
+
+import type { AdmissionMessage } from './joining-protocol.ts';
+import { admissionProtocol } from './joining-protocol.ts';
+import { levelOf } from '../../../consensus/index.ts';
+import type { Store } from '../../../consensus/index.ts';
+import type {
+  JoinGrant,
+  JoinRequest,
+  MembershipAuthority,
+  PeerId,
+  Renewal,
+  RenewalWish,
+  TieRequest,
+} from '../../../mesh/index.ts';
+import type { ActorRef, ActorSystem, Clock, Result } from '../../../runtime/index.ts';
+import { createTurns, failed, formatAddress, ok, SkeinError } from '../../../runtime/index.ts';
+import type { AccountClaims } from '../../objects/pki/account-claims.ts';
+import type { SecretKey } from '../../objects/store/sealing/secret-cipher.ts';
+import { apiAddressOf, networkOf } from '../../objects/routing/zone-network.ts';
+import { inNameOf } from '../../objects/store/object-store.ts';
+import type { Authority, AuthorityKeys } from './certificate-authority.ts';
+import type { BearerClaims } from './bearer-token.ts';
+import type { Issuer } from './certificate-issuer.ts';
+import { notReady } from './not-ready.ts';
+import {
+  clusterKey,
+  nameKey,
+  parseCluster,
+  parsePeer,
+  peerKey,
+  peersEnd,
+  peersPrefix,
+  tokenKey,
+} from './records.ts';
+import { decideRedemption } from './token-redemption.ts';
+import type { ProofCheck } from './token-redemption.ts';
+import type { SigningDesk } from './signer.ts';
+import { standingOf } from './membership-lookup.ts';
+import { decideTie } from './federation-token-redemption.ts';
+import type { NewZone, TieProofCheck } from './federation-token-redemption.ts';
+import type { ClientSubject } from './x509-authority.ts';
+
+/** How often a decision is repeated when another write was faster. */
+const ATTEMPTS_LIMIT = 8;
+/** How long a peer without the authority waits for one that has it. */
+const FORWARD_DEADLINE_MS = 8_000;
+/** How many peers are asked, one after the other. */
+const FORWARDS_LIMIT = 3;
+/** How many of the newest peers a joiner is told; it learns of the others through the mesh. */
+const INTRODUCED_PEERS = 16;
+
+export interface AdmissionOptions {
+  readonly store: Store;
+  readonly system: ActorSystem;
+  readonly clock: Clock;
+  readonly checkProof: ProofCheck;
+  readonly checkTieProof: TieProofCheck;
+  readonly issuer: Issuer;
+  /** Signs certificates and tokens, while this peer holds the authority. */
+  readonly desk: SigningDesk;
+  /** The authority, while this peer holds it. */
+  readonly authority: () => Authority | undefined;
+  /** The keys for certificates of APIs, if others than those of the authority. */
+  readonly apiKeys?: () => AuthorityKeys | undefined;
+  /** Reachable peers that may have the authority, best first. */
+  readonly holders: () => readonly PeerId[];
+}
+
+export interface Admission extends Omit<MembershipAuthority, 'redeemTie'> {
+  /** Checks and counts the use of a token for a new zone. Errors: those of `decideTie`, unavailable. */
+  readonly redeemTie: (request: TieRequest) => Promise<Result<NewZone>>;
+  /** The keys of Secrets, from a peer that keeps them. Errors: unavailable. */
+  readonly secretKeys: () => Promise<Result<readonly SecretKey[]>>;
+  /** Signs a bearer token for the API. Errors: unavailable, forbidden. */
+  readonly signBearer: (claims: BearerClaims) => Promise<Result<string>>;
+  /**
+   * Signs a token for a ServiceAccount. `proof` is the bearer token of the user who asked for it. Errors: unavailable,
+   * forbidden.
+   */
+  readonly signAccount: (claims: AccountClaims, proof?: string) => Promise<Result<string>>;
+  /** Signs a PKCS#10 request (PEM) for a client of the API, for a year or `lifeMs`. Errors: unavailable, invalid, forbidden. */
+  readonly signClient: (
+    request: string,
+    subject: ClientSubject,
+    lifeMs?: number,
+  ) => Promise<Result<string>>;
+}
+
+export function createAdmission(options: AdmissionOptions): Admission {
+  const { store, clock } = options;
+  const self = options.system.peer;
+
+  /** Each use of a token changes its record, so of those decided at once only one could succeed. */
+  const inTurn = createTurns();
+
+  const redeemHere = async (
+    request: JoinRequest,
+    authority: Authority,
+  ): Promise<Result<JoinGrant>> => {
+    const giveUpAtMs = clock.monotonicMs() + FORWARD_DEADLINE_MS;
+    const current = await store.barrier(FORWARD_DEADLINE_MS);
+    if (!current.ok) return current;
+    const listed = await inTurn(request.tokenId, () => list(request, giveUpAtMs));
+    return listed.ok ? grant(request, authority) : listed;
+  };
+
+  const list = async (request: JoinRequest, giveUpAtMs: number): Promise<Result<void>> => {
+    for (let attempt = 0; attempt < ATTEMPTS_LIMIT && clock.monotonicMs() < giveUpAtMs; attempt++) {
+      const decided = decideRedemption(
+        request,
+        {
+          token: store.view.get(tokenKey(request.tokenId)),
+          peer: store.view.get(peerKey(request.peer)),
+          name: store.view.get(nameKey(request.name)),
+          level: levelOf(store.view),
+        },
+        options.checkProof,
+        clock.wallMs(),
+      );
+      if (!decided.ok) return decided;
+      const written = await store.transact(decided.value, inNameOf({ type: 'authority' }));
+      if (!written.ok) return written;
+      if (written.value.succeeded) return ok(undefined);
+    }
+    return failed(new SkeinError('overloaded', 'many peers join at once: ask again'));
+  };
+
+  const redeemTieHere = async (request: TieRequest): Promise<Result<NewZone>> => {
+    const current = await store.barrier(FORWARD_DEADLINE_MS);
+    if (!current.ok) return current;
+    for (let attempt = 0; attempt < ATTEMPTS_LIMIT; attempt++) {
+      const token = store.view.get(tokenKey(request.tokenId));
+      const decided = decideTie(request, token, options.checkTieProof, clock.wallMs());
+      if (!decided.ok) return decided;
+      const { zone, transaction } = decided.value;
+      if (transaction === undefined) return ok(zone);
+      const written = await store.transact(transaction, inNameOf({ type: 'authority' }));
+      if (!written.ok) return written;
+      if (written.value.succeeded) return ok(zone);
+    }
+    return failed(new SkeinError('unavailable', 'many zones use this token at once: ask again'));
+  };
+
+  const apiAddress = (): string => apiAddressOf(networkOf(store.view));
+
+  const grant = async (request: JoinRequest, authority: Authority): Promise<Result<JoinGrant>> => {
+    const cluster = store.view.get(clusterKey);
+    const record = store.view.get(peerKey(request.peer));
+    if (cluster === undefined || record === undefined) return failed(notReady());
+    const { name } = parseCluster(cluster.value);
+    const { zone, admittedAtMs } = parsePeer(record.value);
+    const peers = store.view
+      .range(peersPrefix, peersEnd)
+      .kvs.map(({ value }) => parsePeer(value))
+      .filter(({ peer, endedAtMs }) => peer !== request.peer && endedAtMs === undefined)
+      .slice(-INTRODUCED_PEERS)
+      .map(({ peer, addresses }) => ({ peer, addresses }));
+    const serving = await options.issuer.serving(authority, request, apiAddress());
+    if (!serving.ok) return serving;
+    return ok({
+      cluster: name,
+      zone,
+      membership: options.issuer.membership(authority, {
+        cluster: name,
+        peer: request.peer,
+        zone,
+        notBeforeMs: admittedAtMs,
+      }),
+      servingCertificate: serving.value,
+      apiAuthority: authority.api.certificate,
+      peers,
+    });
+  };
+
+  const renewHere = async (wish: RenewalWish, authority: Authority): Promise<Result<Renewal>> => {
+    const cluster = store.view.get(clusterKey);
+    const kv = store.view.get(peerKey(wish.peer));
+    if (cluster === undefined || kv === undefined) return failed(notReady());
+    const { zone, name, admittedAtMs, endedAtMs } = parsePeer(kv.value);
+    if (endedAtMs !== undefined) return failed(endedMembership(wish.peer));
+    const membership = options.issuer.membership(authority, {
+      cluster: parseCluster(cluster.value).name,
+      peer: wish.peer,
+      zone,
+      notBeforeMs: admittedAtMs,
+    });
+    if (wish.serving === undefined) return ok({ membership });
+    const { request: servingRequest, addresses } = wish.serving;
+    const serving = await options.issuer.serving(
+      options.apiKeys?.() ?? authority,
+      { name, addresses, servingRequest },
+      apiAddress(),
+    );
+    return serving.ok ? ok({ membership, servingCertificate: serving.value }) : serving;
+  };
+
+  /**
+   * Redeems the token through another peer. The answer waits until this peer's replica lists the joiner, which will
+   * dial this peer next.
+   */
+  const redeemElsewhere = async (request: JoinRequest): Promise<Result<JoinGrant>> => {
+    const granted = await elsewhere<JoinGrant>((replyTo) => ({ type: 'redeem', request, replyTo }));
+    if (granted.ok) await store.barrier(FORWARD_DEADLINE_MS);
+    return granted;
+  };
+
+  /** Asks the peers with the authority, one after the other, until one answers. */
+  const elsewhere = async <T>(
+    question: (replyTo: ActorRef<Result<T>>) => AdmissionMessage,
+  ): Promise<Result<T>> => {
+    let last: Result<T> = failed(notReady());
+    for (const peer of options.holders().slice(0, FORWARDS_LIMIT)) {
+      const ref = options.system.ref<AdmissionMessage>(
+        formatAddress({ peer, path: admissionProtocol.path }),
+      );
+      const answer = await options.system.ask<AdmissionMessage, Result<T>>(
+        ref,
+        question,
+        FORWARD_DEADLINE_MS,
+      );
+      if (answer.ok) return restored(answer.value);
+      last = answer;
+    }
+    return last;
+  };
+
+  return {
+    redeem: (request) => {
+      const authority = options.authority();
+      return authority === undefined ? redeemElsewhere(request) : redeemHere(request, authority);
+    },
+    redeemTie: (request) =>
+      options.authority() === undefined
+        ? elsewhere((replyTo) => ({ type: 'redeem-tie', request, replyTo }))
+        : redeemTieHere(request),
+    renew: (wish) => {
+      const authority = options.authority();
+      return authority === undefined
+        ? elsewhere((replyTo) => ({ type: 'renew', wish, replyTo }))
+        : renewHere(wish, authority);
+    },
+    secretKeys: () => elsewhere((replyTo) => ({ type: 'secret-keys', replyTo })),
+    signBearer: (claims) =>
+      options.authority() === undefined
+        ? elsewhere((replyTo) => ({ type: 'sign-bearer', claims, replyTo }))
+        : options.desk.bearer(self, claims),
+    signAccount: (claims, proof) => {
+      const proven = proof === undefined ? {} : { proof };
+      return options.authority() === undefined
+        ? elsewhere((replyTo) => ({ type: 'sign-account', claims, ...proven, replyTo }))
+        : options.desk.account(self, claims, proof);
+    },
+    signClient: (request, subject, lifeMs) => {
+      const life = lifeMs === undefined ? {} : { lifeMs };
+      return options.authority() === undefined
+        ? elsewhere((replyTo) => ({ type: 'sign-client', request, subject, ...life, replyTo }))
+        : options.desk.client(self, request, subject, lifeMs);
+    },
+    standing: (peer, certifiedAtMs) => standingOf(store, peer, certifiedAtMs),
+  };
+}
+
+/** An error from another peer is plain data, so it is converted back to its class. */
+function restored<T>(result: Result<T>): Result<T> {
+  if (result.ok) return result;
+  const { code, message } = result.error;
+  return failed(new SkeinError(code, message));
+}
+
+const endedMembership = (peer: PeerId): SkeinError =>
+  new SkeinError('forbidden', `the membership of peer ${peer} was ended`);

@@ -1,0 +1,43 @@
+// Makes the keys of a new authority, for a new cluster or to replace those of an old one.
+
+import { generateSigningKey } from '../../../mesh/index.ts';
+import type { AuthorityKeys } from './certificate-authority.ts';
+import { base64 } from './base64.ts';
+import type { PublicAuthority } from './records.ts';
+import { createApiAuthority, periodOf, prolongApiAuthority, validity } from './x509-authority.ts';
+
+/** Ten years. */
+const LIFE_MS = 3_650 * 86_400_000;
+
+/** Certificates are renewed when so much is left, since copies of them are in kubeconfigs that people keep. */
+const LEFT_WHEN_PROLONGED_MS = LIFE_MS / 5;
+
+export interface NewAuthority {
+  readonly keys: AuthorityKeys;
+  readonly shown: PublicAuthority;
+}
+
+/** `generation` counts the authorities that the cluster had before. */
+export async function createAuthority(
+  cluster: string,
+  nowMs: number,
+  generation = 0,
+): Promise<NewAuthority> {
+  const signing = generateSigningKey();
+  const api = await createApiAuthority(cluster, validity(nowMs, LIFE_MS), generation);
+  return {
+    keys: { membershipSeed: signing.seed, api },
+    shown: { membershipKey: base64(signing.publicKey), apiAuthority: api.certificate },
+  };
+}
+
+/** Whether the certificate of the API's authority (PEM) ends soon, or has ended, as that of a cluster founded in 1973. */
+export const isAgeing = (certificate: string, nowMs: number): boolean =>
+  periodOf(certificate).notAfterMs - nowMs < LEFT_WHEN_PROLONGED_MS;
+
+/** The same keys with a certificate that holds for ten more years. It begins as before, in case this clock is ahead. */
+export async function prolonged(keys: AuthorityKeys, nowMs: number): Promise<AuthorityKeys> {
+  const { notBeforeMs } = periodOf(keys.api.certificate);
+  const { notAfterMs } = validity(nowMs, LIFE_MS);
+  return { ...keys, api: await prolongApiAuthority(keys.api, { notBeforeMs, notAfterMs }) };
+}

@@ -1,0 +1,129 @@
+// Decides who may write the records of admission.
+//
+// Holders of the authority admit peers, users make and revoke tokens and remove peers. The leader writes all other
+// changes of members, and its writes are not checked.
+
+import type { Requester } from '../../kinds/kind-definition.ts';
+import type { Deed } from '../../objects/store/write-origin.ts';
+import type { ProposedRecord, RecordRule } from '../../objects/store/proposed-writes.ts';
+import {
+  authorityPrefix,
+  nameKey,
+  parsePeer,
+  parseToken,
+  peersPrefix,
+  replicasPrefix,
+  rightsOf,
+  rotationKey,
+  stepsPrefix,
+  tokenKey,
+  tokensPrefix,
+} from './records.ts';
+
+type NodeOf = (peer: string) => string | undefined;
+
+/** Returns why this record cannot be written, although the user's request is allowed. */
+type RefuseUser = (deed: Deed, record: ProposedRecord, nodeOf: NodeOf) => string | undefined;
+
+const unless = (isSo: boolean): string | undefined =>
+  isSo ? undefined : 'it is not what was asked for';
+
+const isRemovalOf = ({ resource, verb, name }: Deed, member: string | undefined): boolean =>
+  resource === 'peers' && verb === 'delete' && name !== '' && name === member;
+
+const rules: readonly (readonly [string, isOfAdmission: boolean, RefuseUser])[] = [
+  [
+    tokensPrefix,
+    true,
+    ({ resource, verb }, { before, value, isPinned }) =>
+      unless(
+        resource === 'jointokens' &&
+          value !== undefined &&
+          isPinned &&
+          verb === (before === undefined ? 'create' : 'delete'),
+      ),
+  ],
+  [
+    peersPrefix,
+    true,
+    (deed, { before, value, isPinned }) =>
+      unless(
+        isPinned &&
+          before !== undefined &&
+          isRemovalOf(deed, parsePeer(before.value).name) &&
+          value !== undefined &&
+          parsePeer(value).endedAtMs !== undefined,
+      ),
+  ],
+  [
+    nameKey(''),
+    true,
+    (deed, { key, value }) =>
+      unless(value === undefined && isRemovalOf(deed, key.slice(nameKey('').length))),
+  ],
+  [
+    authorityPrefix,
+    true,
+    (deed, { key, value }, nodeOf) =>
+      unless(value === undefined && isRemovalOf(deed, nodeOf(key.slice(authorityPrefix.length)))),
+  ],
+  [
+    replicasPrefix,
+    false,
+    (deed, { before, value }, nodeOf) => {
+      const peer = before && (JSON.parse(before.value) as { readonly peer: string }).peer;
+      return unless(value === undefined && (peer === undefined || isRemovalOf(deed, nodeOf(peer))));
+    },
+  ],
+  [
+    rotationKey,
+    false,
+    ({ resource, verb }, { value, isPinned }) =>
+      unless(
+        resource === 'authorityrotations' && verb === 'create' && value !== undefined && isPinned,
+      ),
+  ],
+];
+
+/** A peer tells only of itself how far it follows a new authority. */
+const stepRule: RecordRule = {
+  prefix: stepsPrefix,
+  refuse: ({ key }, { behalf, peer }) =>
+    behalf === undefined && key === `${stepsPrefix}${peer}` ? undefined : 'it is of another peer',
+};
+
+/** A member has the rights that its token promised, whoever let it in. */
+function hasMore({ key, value }: ProposedRecord, records: readonly ProposedRecord[]): boolean {
+  if (!key.startsWith(peersPrefix) || value === undefined) return false;
+  const { rights, token = '' } = parsePeer(value);
+  const used = records.find((one) => one.key === tokenKey(token))?.value;
+  return rights === 'administrator' && used !== undefined && parseToken(used).rights === 'node';
+}
+
+/** A token that lets administrators in gives its maker no more than he has. */
+const isForAdministrators = ({ key, before, value }: ProposedRecord): boolean =>
+  key.startsWith(tokensPrefix) &&
+  before === undefined &&
+  value !== undefined &&
+  rightsOf(parseToken(value)) === 'administrator';
+
+/** `nodeOf` returns the names of members, and `mayAll` tells who may do everything. */
+export const admissionRules = (
+  nodeOf: NodeOf,
+  mayAll: (user: Requester) => boolean,
+): readonly RecordRule[] => [
+  stepRule,
+  ...rules.map(([prefix, isOfAdmission, refuseUser]): RecordRule => ({
+    prefix,
+    refuse: (record, { behalf, records }) => {
+      if (behalf?.type === 'authority' && isOfAdmission) {
+        return hasMore(record, records) ? 'its token is not for administrators' : undefined;
+      }
+      if (behalf?.type !== 'user') return 'only who lets peers in writes it';
+      if (isForAdministrators(record) && !mayAll(behalf.user)) {
+        return 'a token that lets administrators in is made by those who may do everything';
+      }
+      return refuseUser(behalf.deed, record, nodeOf);
+    },
+  })),
+];

@@ -1,0 +1,70 @@
+// Takes each step of a new authority at this peer, and says so in the log, where the leader waits for it.
+
+import type { Store } from '../../../../consensus/index.ts';
+import type { PeerId } from '../../../../mesh/index.ts';
+import type { Clock, Timer } from '../../../../runtime/index.ts';
+import { watchAlways } from '../../../objects/store/resumable-watch.ts';
+import { clusterKey, parseCluster, stepsPrefix } from '../records.ts';
+import { stepTaken } from './rotation.ts';
+
+const AGAIN_MS = 1_000;
+
+export interface FollowingOptions {
+  readonly store: Store;
+  readonly self: PeerId;
+  readonly clock: Clock;
+  /** Trusts and shows what the cluster's record says now. Resolves with false if it has to be tried again. */
+  readonly take: () => Promise<boolean>;
+}
+
+/** Watches until the returned function is called. A peer that was off takes what it missed at once. */
+export function followRotation({ store, self, clock, take }: FollowingOptions): () => void {
+  const own = `${stepsPrefix}${self}`;
+  let isTaking = false;
+  let isStopped = false;
+  let again: Timer | undefined;
+  /** The record that this peer has taken. */
+  let taken = 0;
+
+  const follow = async (): Promise<boolean> => {
+    const kv = store.view.get(clusterKey);
+    if (kv === undefined) return true;
+    const { next } = parseCluster(kv.value);
+    const value = next && stepTaken(next);
+    const known = store.view.get(own);
+    const isTold = value === undefined || known?.value === value;
+    if (taken === kv.modRevision && isTold) return true;
+    if (!(await take())) return false;
+    taken = kv.modRevision;
+    if (isTold) return store.view.get(clusterKey)?.modRevision === taken;
+    const told = await store.transact({
+      compare: [
+        { target: 'mod', key: own, is: '=', to: known?.modRevision ?? 0 },
+        { target: 'mod', key: clusterKey, is: '=', to: kv.modRevision },
+      ],
+      success: [{ type: 'put', key: own, value }],
+    });
+    return told.ok && told.value.succeeded;
+  };
+
+  const look = (): void => {
+    if (isTaking || isStopped) return;
+    isTaking = true;
+    void follow()
+      .catch(() => false)
+      .then((isDone) => {
+        isTaking = false;
+        again?.cancel();
+        if (!isDone && !isStopped) again = clock.setTimer(AGAIN_MS, look);
+      });
+  };
+
+  const watcher = { events: look, skipped: look };
+  const stop = watchAlways(store, clusterKey, `${clusterKey}\0`, watcher);
+  look();
+  return () => {
+    isStopped = true;
+    again?.cancel();
+    stop();
+  };
+}

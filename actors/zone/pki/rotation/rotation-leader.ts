@@ -1,0 +1,235 @@
+// Replaces the cluster's authority step by step, at the leader. Each step is one transaction, so whoever leads next
+// goes on from there.
+
+import type { KeyValue, Operation, Store } from '../../../../consensus/index.ts';
+import { seal } from '../../../../mesh/index.ts';
+import type { PeerId } from '../../../../mesh/index.ts';
+import type { Clock, Logger, Timer } from '../../../../runtime/index.ts';
+import type { Objects } from '../../../objects/objects.ts';
+import { authorityPurpose, encodeAuthority } from '../certificate-authority.ts';
+import type { Authority } from '../certificate-authority.ts';
+import { base64 } from '../base64.ts';
+import { isAgeing } from '../new-authority.ts';
+import type { createAuthority, prolonged } from '../new-authority.ts';
+import { watchAlways } from '../../../objects/store/resumable-watch.ts';
+import {
+  authorityEnd,
+  authorityPrefix,
+  clusterKey,
+  parseCluster,
+  parsePeer,
+  peerKey,
+  peersEnd,
+  peersPrefix,
+  rotationKey,
+  stepsEnd,
+  stepsPrefix,
+} from '../records.ts';
+import type { ClusterRecord, RotationWish } from '../records.ts';
+import { generationOf } from '../x509-authority.ts';
+import { nextMove, publishedApis, stepTaken } from './rotation.ts';
+import type { RotationMove } from './rotation.ts';
+
+/** A step that could not be written, or waits for a peer that is dying, is looked at again after this time. */
+const LOOK_AGAIN_MS = 1_000;
+/** Otherwise only the calendar brings news. */
+const LOOK_LATER_MS = 86_400_000;
+
+export interface ConductingOptions {
+  readonly store: Store;
+  readonly objects: Objects;
+  readonly clock: Clock;
+  readonly log: Logger;
+  /** The keys, while this peer holds them. */
+  readonly authority: () => Authority | undefined;
+  /** Makes new keys. */
+  readonly create: typeof createAuthority;
+  /** Renews the certificate of these keys. */
+  readonly prolong: typeof prolonged;
+  readonly isAlive: (peer: PeerId) => boolean;
+}
+
+/** Watches until the returned function is called. */
+export function conductRotation(options: ConductingOptions): () => void {
+  const { store, clock, log } = options;
+  let isMoving = false;
+  let isStopped = false;
+  let again: Timer | undefined;
+
+  const look = (): void => {
+    again?.cancel();
+    if (isStopped || isMoving || store.status().role !== 'leader') return;
+    const at = placeOf(store);
+    if (at === undefined) return;
+    const { cluster, wish } = at;
+    const isOld = isAgeing(cluster.apiAuthority, clock.wallMs());
+    const move = nextMove(cluster, wish?.wish, isTaken(options, cluster), isOld);
+    const isQuiet = wish === undefined && cluster.next === undefined && !isOld;
+    again = clock.setTimer(isQuiet ? LOOK_LATER_MS : LOOK_AGAIN_MS, look);
+    if (move === undefined) return;
+    isMoving = true;
+    const made = make(options, at, move).catch((error: unknown) => {
+      log.error('the authority cannot be replaced', { why: String(error) });
+      return false;
+    });
+    void made.then((isDone) => {
+      isMoving = false;
+      if (!isDone) return;
+      if (move.type === 'prolong') log.info('the certificate of the authority is renewed');
+      else log.info('the authority of the cluster is being replaced', { ...move });
+      look();
+    });
+  };
+
+  const watcher = { events: look, skipped: look };
+  const stops = [
+    store.onStatus(look),
+    watchAlways(store, rotationKey, `${rotationKey}\0`, watcher),
+    watchAlways(store, clusterKey, `${clusterKey}\0`, watcher),
+    watchAlways(store, stepsPrefix, stepsEnd, watcher),
+  ];
+  look();
+  return () => {
+    isStopped = true;
+    again?.cancel();
+    stops.forEach((stop) => stop());
+  };
+}
+
+interface Place {
+  readonly kv: KeyValue;
+  readonly cluster: ClusterRecord;
+  readonly wishKv: KeyValue | undefined;
+  readonly wish: RotationWish | undefined;
+}
+
+function placeOf({ view }: Pick<Store, 'view'>): Place | undefined {
+  const kv = view.get(clusterKey);
+  if (kv === undefined) return undefined;
+  const wishKv = view.get(rotationKey);
+  const wish = wishKv && (JSON.parse(wishKv.value) as RotationWish);
+  return { kv, cluster: parseCluster(kv.value), wishKv, wish };
+}
+
+/** Whoever is dead now takes all steps at once when it returns. */
+function isTaken({ store, isAlive }: ConductingOptions, { next }: ClusterRecord): boolean {
+  if (next === undefined) return false;
+  const taken = stepTaken(next);
+  return store.view
+    .range(peersPrefix, peersEnd)
+    .kvs.map(({ value }) => parsePeer(value))
+    .filter(({ peer, endedAtMs }) => endedAtMs === undefined && isAlive(peer))
+    .every(({ peer }) => store.view.get(`${stepsPrefix}${peer}`)?.value === taken);
+}
+
+/** False if it was not written: somebody was faster, or this peer leads no more. */
+async function make(options: ConductingOptions, at: Place, move: RotationMove): Promise<boolean> {
+  const { objects } = options;
+  const { kv, wishKv } = at;
+  const changed = await changeBy(options, at, move);
+  if (changed === undefined) return false;
+  const pinned = [kv, ...(wishKv === undefined ? [] : [wishKv]), ...changed.boxes];
+  const isConsumed =
+    wishKv !== undefined &&
+    move.type !== 'end' &&
+    !(move.type === 'step' && move.step === 'signing');
+  const written = await objects.write(
+    changed.cluster === undefined ? [] : publication(options, changed.cluster),
+    {
+      compare: pinned.map(({ key, modRevision: to }) => ({ target: 'mod', key, is: '=', to })),
+      success: [
+        ...changed.operations,
+        ...(changed.cluster === undefined ? [] : [put(clusterKey, changed.cluster)]),
+        ...(isConsumed ? [{ type: 'delete', key: rotationKey } as const] : []),
+      ],
+    },
+    { type: 'leader' },
+  );
+  return written.ok;
+}
+
+const put = (key: string, value: unknown): Operation => ({
+  type: 'put',
+  key,
+  value: JSON.stringify(value),
+});
+
+interface Change {
+  readonly cluster?: ClusterRecord;
+  readonly operations: readonly Operation[];
+  /** The sealed keys that it replaces. */
+  readonly boxes: readonly KeyValue[];
+}
+
+async function changeBy(
+  options: ConductingOptions,
+  { cluster }: Place,
+  move: RotationMove,
+): Promise<Change | undefined> {
+  const { next, ...present } = cluster;
+  switch (move.type) {
+    case 'forget':
+      return { operations: [], boxes: [] };
+    case 'step':
+      return {
+        cluster: { ...cluster, next: { ...next!, step: move.step } },
+        operations: [],
+        boxes: [],
+      };
+    case 'begin': {
+      const held = options.authority();
+      if (held === undefined) return undefined;
+      const generation = generationOf(held.api.certificate) + 1;
+      const made = await options.create(cluster.name, options.clock.wallMs(), generation);
+      return {
+        cluster: { ...present, next: { ...made.shown, step: 'trusted' } },
+        ...resealed(options, { ...held, next: made.keys }),
+      };
+    }
+    case 'prolong': {
+      const held = options.authority();
+      if (held === undefined) return undefined;
+      const keys = await options.prolong(held, options.clock.wallMs());
+      return {
+        cluster: { ...cluster, apiAuthority: keys.api.certificate },
+        ...resealed(options, keys),
+      };
+    }
+    case 'end': {
+      const held = options.authority()?.next;
+      if (held === undefined || next === undefined) return undefined;
+      const { membershipKey, apiAuthority } = next;
+      const { boxes, operations } = resealed(options, held);
+      const forgotten = { type: 'delete', key: stepsPrefix, end: stepsEnd } as const;
+      return {
+        cluster: { ...present, membershipKey, apiAuthority },
+        operations: [...operations, forgotten],
+        boxes,
+      };
+    }
+  }
+}
+
+/** Everybody who holds the keys gets the new ones with the same transaction. */
+function resealed({ store }: ConductingOptions, authority: Authority): Omit<Change, 'cluster'> {
+  const boxes = store.view.range(authorityPrefix, authorityEnd).kvs;
+  const operations = boxes.map(({ key }): Operation => {
+    const record = store.view.get(peerKey(key.slice(authorityPrefix.length)));
+    if (record === undefined) return { type: 'delete', key };
+    const to = Buffer.from(parsePeer(record.value).sealingKey, 'base64');
+    const value = base64(seal(to, authorityPurpose, encodeAuthority(authority)));
+    return { type: 'put', key, value };
+  });
+  return { boxes, operations };
+}
+
+/**
+ * The certificates that pods trust change with the same transaction in one namespace, from where they are published to
+ * the others.
+ */
+function publication({ objects }: ConductingOptions, cluster: ClusterRecord) {
+  const found = objects.view.get('ConfigMap', 'kube-system', 'kube-root-ca.crt');
+  if (found === undefined) return [];
+  const object = { ...found, data: { 'ca.crt': publishedApis(cluster) } };
+  return [{ type: 'update', kind: 'ConfigMap', object } as const];
+}

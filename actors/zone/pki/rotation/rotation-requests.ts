@@ -1,0 +1,123 @@
+// Takes an administrator's wish to replace the authority, and tells how far that is.
+
+import { speaks } from '../../../../consensus/index.ts';
+import type { KeyValue, Store } from '../../../../consensus/index.ts';
+import type { Mesh, PeerId } from '../../../../mesh/index.ts';
+import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import type { Result } from '../../../../runtime/index.ts';
+import type { Behalf } from '../../../objects/store/write-origin.ts';
+import { inNameOf } from '../../../objects/store/object-store.ts';
+import {
+  clusterKey,
+  parseCluster,
+  parsePeer,
+  peersEnd,
+  peersPrefix,
+  rotationKey,
+  stepsPrefix,
+} from '../records.ts';
+import type { ClusterRecord, PublicAuthority, RotationStep, RotationWish } from '../records.ts';
+import { stepTaken } from './rotation.ts';
+
+export type TrustedCluster = PublicAuthority & Pick<ClusterRecord, 'next'>;
+
+export interface RotationStatus {
+  /** Absent while nothing is replaced. */
+  readonly step?: RotationStep;
+  /** The certificate of the new authority (PEM), which a kubeconfig needs from the end on. */
+  readonly authority?: string;
+  /** The names of living peers that have not taken the step yet. */
+  readonly waitingFor: readonly string[];
+  /** The names of peers that are away, and take all steps when they return. */
+  readonly away: readonly string[];
+}
+
+interface RotationParts {
+  readonly store: Pick<Store, 'view' | 'transact'>;
+  readonly mesh: Pick<Mesh, 'self' | 'member'>;
+}
+
+/** Parses the cluster's record once for each of its revisions. */
+export function lastRead(
+  read: () => KeyValue | undefined,
+  otherwise: () => TrustedCluster,
+): () => TrustedCluster {
+  let known: { readonly revision: number; readonly cluster: TrustedCluster } | undefined;
+  return () => {
+    const kv = read();
+    if (kv === undefined) return otherwise();
+    if (known?.revision !== kv.modRevision) {
+      known = { revision: kv.modRevision, cluster: parseCluster(kv.value) };
+    }
+    return known.cluster;
+  };
+}
+
+export function rotationStatus(
+  parts: RotationParts | undefined,
+  { next }: TrustedCluster,
+): RotationStatus {
+  if (parts === undefined || next === undefined) return { waitingFor: [], away: [] };
+  const { store, mesh } = parts;
+  const isAlive = (peer: PeerId): boolean =>
+    peer === mesh.self || mesh.member(peer)?.status === 'alive';
+  const taken = stepTaken(next);
+  const late = store.view
+    .range(peersPrefix, peersEnd)
+    .kvs.map(({ value }) => parsePeer(value))
+    .filter(({ endedAtMs }) => endedAtMs === undefined)
+    .filter(({ peer }) => store.view.get(`${stepsPrefix}${peer}`)?.value !== taken);
+  const namesOf = (peers: typeof late): readonly string[] => peers.map(({ name }) => name);
+  return {
+    step: next.step,
+    authority: next.apiAuthority,
+    waitingFor: namesOf(late.filter(({ peer }) => isAlive(peer))),
+    away: namesOf(late.filter(({ peer }) => !isAlive(peer))),
+  };
+}
+
+/** Errors: forbidden (nothing to finish yet), conflict, and those of `transact`. To begin what has begun changes nothing. */
+export async function wishRotation(
+  wish: RotationWish['wish'],
+  parts: RotationParts,
+  behalf: Behalf,
+): Promise<Result<void>> {
+  const { view, transact } = parts.store;
+  const kv = view.get(clusterKey);
+  const cluster = kv && parseCluster(kv.value);
+  if (wish === 'begin' && cluster?.next !== undefined) return ok(undefined);
+  if (!speaks(view, 'new-authority')) {
+    const sentence =
+      'peers of an older version could not follow: upgrade all, then run `skein upgrade finish`';
+    return failed(new SkeinError('forbidden', sentence));
+  }
+  if (wish === 'finish') {
+    const refusal = whyNotFinished(cluster, parts);
+    if (refusal !== undefined) return failed(new SkeinError('forbidden', refusal));
+  }
+  const known = view.get(rotationKey);
+  const written = await transact(
+    {
+      compare: [{ target: 'mod', key: rotationKey, is: '=', to: known?.modRevision ?? 0 }],
+      success: [{ type: 'put', key: rotationKey, value: JSON.stringify({ wish }) }],
+    },
+    inNameOf(behalf),
+  );
+  if (!written.ok) return written;
+  if (written.value.succeeded) return ok(undefined);
+  return failed(new SkeinError('conflict', 'somebody else asked for it just now: look again'));
+}
+
+function whyNotFinished(
+  cluster: ClusterRecord | undefined,
+  parts: RotationParts,
+): string | undefined {
+  if (cluster?.next === undefined) {
+    return 'no authority is being replaced: begin with `skein authority rotate`';
+  }
+  const { step, waitingFor } = rotationStatus(parts, cluster);
+  if (step === 'serving') return undefined;
+  if (step === 'signing' && waitingFor.length === 0) return undefined;
+  const names = waitingFor.length === 0 ? 'the leader' : waitingFor.join(', ');
+  return `the new authority is not everywhere yet: wait for ${names}, and ask again`;
+}

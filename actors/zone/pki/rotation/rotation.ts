@@ -1,0 +1,101 @@
+// Decides how the cluster's authority is replaced: from its record, a wish and what peers have done to the next step. Pure.
+//
+//   wish: begin --> trusted ---> signing ----------------> serving ---> the new one alone
+//                   by all       certificates and tokens    APIs show
+//                                of users are the new one's theirs
+//                                    '-- until an administrator wishes to finish --'
+//
+// Each step waits until all living peers have taken the one before, so that nobody meets what he does not trust yet.
+
+import type { Authority, AuthorityKeys } from '../certificate-authority.ts';
+import { isFor, isSameAuthority } from '../x509-authority.ts';
+import type { ClusterRecord, PublicAuthority, RotationStep, RotationWish } from '../records.ts';
+
+export type RotationMove =
+  | { readonly type: 'begin' }
+  /** The certificate of the present authority ends soon, and is signed anew with the same keys. */
+  | { readonly type: 'prolong' }
+  | { readonly type: 'step'; readonly step: RotationStep }
+  | { readonly type: 'end' }
+  /** The wish is fulfilled, or has nothing to end. */
+  | { readonly type: 'forget' };
+
+/** `isTaken` tells whether all living peers have taken the present step, `isOld` whether the present one ends soon. */
+export function nextMove(
+  { next }: Pick<ClusterRecord, 'next'>,
+  wish: RotationWish['wish'] | undefined,
+  isTaken: boolean,
+  isOld = false,
+): RotationMove | undefined {
+  if (next === undefined) {
+    if (wish === undefined) return isOld ? { type: 'prolong' } : undefined;
+    return { type: wish === 'begin' ? 'begin' : 'forget' };
+  }
+  if (wish === 'begin') return { type: 'forget' };
+  switch (next.step) {
+    case 'trusted':
+      return isTaken ? { type: 'step', step: 'signing' } : undefined;
+    case 'signing':
+      return isTaken && wish === 'finish' ? { type: 'step', step: 'serving' } : undefined;
+    case 'serving':
+      return isTaken ? { type: 'end' } : undefined;
+  }
+}
+
+export interface Signers {
+  /** Every authority whose signatures count. */
+  readonly trusted: readonly PublicAuthority[];
+  /** Signs certificates and tokens of users. */
+  readonly users: PublicAuthority;
+  /** Signs what the APIs show. */
+  readonly apis: PublicAuthority;
+}
+
+/** Memberships, and whoever joins, belong to the present authority until the end. */
+export function signersOf(cluster: PublicAuthority & Pick<ClusterRecord, 'next'>): Signers {
+  const { next } = cluster;
+  if (next === undefined) return { trusted: [cluster], users: cluster, apis: cluster };
+  return {
+    trusted: [cluster, next],
+    users: next.step === 'trusted' ? cluster : next,
+    apis: next.step === 'serving' ? next : cluster,
+  };
+}
+
+/** The certificates of all trusted authorities, in PEM, for clients and servers. */
+export const trustedApis = (cluster: Parameters<typeof signersOf>[0]): string =>
+  signersOf(cluster)
+    .trusted.map(({ apiAuthority }) => apiAuthority)
+    .join('');
+
+/**
+ * The keys that belong to a public authority, if they are among these. A peer of an earlier release may have passed them
+ * on with a certificate that was renewed since.
+ */
+export const keysOf = (
+  held: Authority | undefined,
+  { apiAuthority }: PublicAuthority,
+): AuthorityKeys | undefined =>
+  [held, held?.next].find(
+    (keys) => keys !== undefined && isSameAuthority(keys.api.certificate, apiAuthority),
+  );
+
+/** What pods trust. It changes only once the new authority signs, so that they get new tokens with it. */
+export const publishedApis = (cluster: Parameters<typeof signersOf>[0]): string =>
+  cluster.next?.step === 'trusted' ? cluster.apiAuthority : trustedApis(cluster);
+
+const AGEING =
+  'this kubeconfig ends when the old authority of the cluster does: print a new one with `skein kubeconfig`';
+
+/** What users hear whose certificate is of the authority with this common name. */
+export const ageingWarning = (
+  { next }: Pick<ClusterRecord, 'next'>,
+  issuer: string,
+): string | undefined =>
+  next === undefined || next.step === 'trusted' || issuer === '' || isFor(next.apiAuthority, issuer)
+    ? undefined
+    : AGEING;
+
+/** What a peer writes once it has taken a step. */
+export const stepTaken = ({ membershipKey, step }: NonNullable<ClusterRecord['next']>): string =>
+  `${step} ${membershipKey}`;

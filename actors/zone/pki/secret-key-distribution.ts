@@ -1,0 +1,256 @@
+// Keeps the keys of sealed Secrets at this peer, and makes, shares and replaces them while it leads.
+//
+//   the zone may seal --> first key --> Secrets are sealed with it, old ones step by step
+//          ^                                                |
+//          '-- a new one, known to all before it is used <--'   after 90 days, and when a membership ends
+//
+// No key is ever thrown away: what was sealed with it can be opened as long as any of its keepers is found.
+
+import type { Compare, KeyValue, Operation, Store } from '../../../consensus/index.ts';
+import { levelKey, speaks } from '../../../consensus/index.ts';
+import { unseal } from '../../../mesh/index.ts';
+import type { PeerId, SealingKey } from '../../../mesh/index.ts';
+import { failed, ok, randomHex, wait } from '../../../runtime/index.ts';
+import type { Clock, Logger, Random, Result, Timer } from '../../../runtime/index.ts';
+import { inNameOf } from '../../objects/store/object-store.ts';
+import { newSecretKey, sealedWith, sealSecret } from '../../objects/store/sealing/secret-cipher.ts';
+import type { SecretKey } from '../../objects/store/sealing/secret-cipher.ts';
+import { closed } from '../../objects/store/sealing/closed-secret.ts';
+import {
+  openedText,
+  SECRETS_END,
+  SECRETS_PREFIX,
+} from '../../objects/store/sealing/sealing-store.ts';
+import type { SecretKeys } from '../../objects/store/sealing/sealing-store.ts';
+import { watchAlways } from '../../objects/store/resumable-watch.ts';
+import {
+  boxOf,
+  isKeyDue,
+  keepersOf,
+  keyIdsIn,
+  lastEndIn,
+  newestKeyIn,
+  newestKeyKey,
+  SECRET_KEY_PURPOSE,
+  secretBoxKey,
+} from './secret-keys.ts';
+import type { NewestKey } from './secret-keys.ts';
+
+/** How long other peers have to learn a new key before it is used. */
+const LEARNED_MS = 5_000;
+const AGAIN_MS = 1_000;
+/** A leader gives up a key that nobody had for this long. */
+const LOST_MS = 60_000;
+/** With nothing left to do, it is looked this often for what has become due. */
+const REST_MS = 30_000;
+/** A write waits this long for the first key of a new zone. */
+const FIRST_KEY_MS = 10_000;
+/** The most Secrets, and the most text, that are sealed anew with one transaction; always one. */
+const SEALED_AT_ONCE = 16;
+const SEALED_LENGTH = 256 * 1024;
+
+export interface SecretKeyKeepingOptions {
+  /** In which Secrets are still sealed. */
+  readonly store: Store;
+  readonly self: PeerId;
+  readonly sealingKey: SealingKey;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Logger;
+}
+
+type AskForKeys = () => Promise<Result<readonly SecretKey[]>>;
+
+export interface SecretKeyKeeping extends SecretKeys {
+  /** All keys that this peer has. */
+  readonly all: () => readonly SecretKey[];
+  /** Whether this peer can open what is sealed now. */
+  readonly isReady: () => boolean;
+  /** Starts to work. `ask` gets the keys from a peer that keeps them; its errors: unavailable. */
+  readonly begin: (ask: AskForKeys) => void;
+  readonly stop: () => void;
+}
+
+export function keepSecretKeys(options: SecretKeyKeepingOptions): SecretKeyKeeping {
+  const { store, self, sealingKey, clock, random, log } = options;
+  const { view } = store;
+  const known = new Map<string, SecretKey>();
+  let ask: AskForKeys = () => Promise.resolve(failed(closed()));
+  let asking: Promise<void> | undefined;
+  let timer: Timer | undefined;
+  let isStopped = false;
+  let isLooking = false;
+  let lostSinceMs: number | undefined;
+
+  /** Opens this peer's box of a key. */
+  const unboxed = (id: string): SecretKey | undefined => {
+    const box = view.get(secretBoxKey(id, self));
+    if (box === undefined) return undefined;
+    const key = unseal(sealingKey, SECRET_KEY_PURPOSE, Buffer.from(box.value, 'base64'));
+    if (key.ok) return { id, key: key.value };
+    log.error('a key of Secrets cannot be opened', { id, why: key.error.message });
+    return undefined;
+  };
+
+  const find = (id: string): SecretKey | undefined => {
+    const key = known.get(id) ?? unboxed(id);
+    if (key !== undefined) known.set(id, key);
+    return key;
+  };
+
+  const learn = (): Promise<void> =>
+    (asking ??= ask().then((answer) => {
+      asking = undefined;
+      if (answer.ok) for (const key of answer.value) known.set(key.id, key);
+    }));
+
+  const hasAll = (record: NewestKey | undefined): boolean =>
+    record === undefined ||
+    [record.id, record.next ?? record.id].every((id) => find(id) !== undefined);
+
+  const newest: SecretKeys['newest'] = async () => {
+    const untilMs = clock.monotonicMs() + FIRST_KEY_MS;
+    while (newestKeyIn(view) === undefined && speaks(view, 'sealed-secrets')) {
+      if (isStopped || clock.monotonicMs() > untilMs) return failed(closed());
+      await wait(clock, AGAIN_MS / 10);
+    }
+    const record = newestKeyIn(view);
+    if (record === undefined) return ok('plain');
+    if (find(record.id) === undefined) await learn();
+    const key = find(record.id);
+    return key === undefined ? failed(closed()) : ok(key);
+  };
+
+  const write = async (compare: readonly Compare[], success: readonly Operation[]) => {
+    const written = await store.transact({ compare, success }, inNameOf({ type: 'leader' }));
+    return written.ok && written.value.succeeded;
+  };
+
+  const putRecord = (record: NewestKey, ...also: Operation[]): Promise<boolean> =>
+    write(
+      [{ target: 'mod', key: newestKeyKey, is: '=', to: view.get(newestKeyKey)?.modRevision ?? 0 }],
+      [...also, { type: 'put', key: newestKeyKey, value: JSON.stringify(record) }],
+    );
+
+  const makeKey = async (before: NewestKey | undefined): Promise<boolean> => {
+    const key = newSecretKey(randomHex(random, 8));
+    const boxes = keepersOf(view, store.status()).flatMap((peer) => boxOf(view, peer, key) ?? []);
+    if (boxes.length === 0) return false;
+    known.set(key.id, key);
+    const record = before ?? { id: key.id, madeAtMs: clock.wallMs() };
+    const isWritten = await putRecord(
+      before === undefined ? record : { ...record, next: key.id },
+      ...boxes,
+    );
+    if (isWritten) log.info('Secrets get a new key', { id: key.id });
+    return isWritten;
+  };
+
+  /** Gives every keeper each key that this peer has. */
+  const share = (): Promise<boolean> => {
+    const keepers = keepersOf(view, store.status());
+    const boxes = keyIdsIn(view).flatMap((id) => {
+      const key = find(id);
+      if (key === undefined) return [];
+      const without = keepers.filter((peer) => view.get(secretBoxKey(id, peer)) === undefined);
+      return without.flatMap((peer) => boxOf(view, peer, key) ?? []);
+    });
+    return boxes.length === 0 ? Promise.resolve(true) : write([], boxes.slice(0, 64));
+  };
+
+  /** Seals some of the Secrets that are not sealed with the newest key; false when none is left. */
+  const sealSome = async (key: SecretKey): Promise<boolean> => {
+    const late: KeyValue[] = [];
+    const sealed: Operation[] = [];
+    let length = 0;
+    for (const kv of view.range(SECRETS_PREFIX, SECRETS_END).kvs) {
+      const id = sealedWith(kv.value);
+      if (id === key.id || (id !== undefined && find(id) === undefined)) continue;
+      const text = openedText(kv.value, kv.key, { find });
+      length += text.length;
+      if (late.length > 0 && (late.length >= SEALED_AT_ONCE || length > SEALED_LENGTH)) break;
+      late.push(kv);
+      sealed.push({ type: 'put', key: kv.key, value: sealSecret(text, kv.key, key) });
+    }
+    const compare = late.map(
+      ({ key: at, modRevision: to }) => ({ target: 'mod', key: at, is: '=', to }) as const,
+    );
+    return late.length > 0 && write(compare, sealed);
+  };
+
+  /**
+   * A zone that was recovered from a peer without keys gets a new one, for what is written from now on. The rest opens
+   * when one of its keepers is back.
+   */
+  const withoutKey = async (record: NewestKey): Promise<number> => {
+    lostSinceMs ??= clock.monotonicMs();
+    if (clock.monotonicMs() - lostSinceMs < LOST_MS) return AGAIN_MS;
+    log.warn('nobody here can open the Secrets of this zone: start a former voter', {
+      id: record.id,
+    });
+    return (await makeKey(record)) ? 0 : AGAIN_MS;
+  };
+
+  /** Returns after which pause there may be more to do. */
+  const lead = async (): Promise<number> => {
+    const record = newestKeyIn(view);
+    if (record === undefined) return (await makeKey(undefined)) ? 0 : AGAIN_MS / 10;
+    if (record.next !== undefined) {
+      await wait(clock, LEARNED_MS);
+      await putRecord({ id: record.next, madeAtMs: Math.max(clock.wallMs(), lastEndIn(view)) });
+      return 0;
+    }
+    if (isKeyDue(view, record, clock.wallMs())) return (await makeKey(record)) ? 0 : AGAIN_MS;
+    const key = find(record.id);
+    if (key === undefined) return withoutKey(record);
+    lostSinceMs = undefined;
+    if (keyIdsIn(view).some((id) => find(id) === undefined)) await learn();
+    if (!(await share())) return AGAIN_MS;
+    return (await sealSome(key)) ? 0 : REST_MS;
+  };
+
+  const look = async (): Promise<void> => {
+    if (isLooking || isStopped) return;
+    isLooking = true;
+    let pauseMs = REST_MS;
+    try {
+      if (!hasAll(newestKeyIn(view))) await learn();
+      if (!hasAll(newestKeyIn(view))) pauseMs = AGAIN_MS;
+      if (store.status().role === 'leader' && speaks(view, 'sealed-secrets')) {
+        pauseMs = Math.min(pauseMs, await lead());
+      }
+    } catch (error) {
+      log.error('the keys of Secrets cannot be kept', { why: String(error) });
+    }
+    isLooking = false;
+    lookIn(pauseMs);
+  };
+
+  const lookIn = (delayMs: number): void => {
+    timer?.cancel();
+    if (!isStopped) timer = clock.setTimer(delayMs, () => void look());
+  };
+
+  const soon = (): void => lookIn(0);
+  const stops: (() => void)[] = [];
+  return {
+    find,
+    newest,
+    isReady: () => hasAll(newestKeyIn(view)),
+    all: () => keyIdsIn(view).flatMap((id) => find(id) ?? []),
+    begin: (asked) => {
+      ask = asked;
+      const watcher = { events: soon, skipped: soon };
+      stops.push(
+        store.onStatus(soon),
+        ...[newestKeyKey, levelKey].map((key) => watchAlways(store, key, `${key}\0`, watcher)),
+      );
+      soon();
+    },
+    stop: () => {
+      isStopped = true;
+      timer?.cancel();
+      stops.forEach((stop) => stop());
+    },
+  };
+}

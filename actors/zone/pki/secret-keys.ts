@@ -1,0 +1,84 @@
+// The keys of sealed Secrets in the log: each in a box of its own for each peer that keeps it.
+
+import { prefixEnd } from '../../../consensus/index.ts';
+import type { Operation, StoreStatus, StoreView } from '../../../consensus/index.ts';
+import { seal } from '../../../mesh/index.ts';
+import type { PeerId } from '../../../mesh/index.ts';
+import type { SecretKey } from '../../objects/store/sealing/secret-cipher.ts';
+import { holdersOf } from './authority-holders.ts';
+import { base64 } from './base64.ts';
+import { parsePeer, peerKey, peersEnd, peersPrefix, rightsOf } from './records.ts';
+import type { PeerRecord } from './records.ts';
+
+const KEY_LIFE_MS = 90 * 86_400_000;
+
+/** Tells which key seals what is written now. */
+export interface NewestKey {
+  readonly id: string;
+  readonly madeAtMs: number;
+  /** The id of the key that follows, once all peers have had time to learn it. */
+  readonly next?: string;
+}
+
+export const newestKeyKey = '/skein/secret-key';
+const boxesPrefix = '/skein/secret-keys/';
+const boxesEnd = prefixEnd(boxesPrefix);
+export const secretBoxKey = (id: string, peer: PeerId): string => `${boxesPrefix}${id}/${peer}`;
+
+/** The purpose with which a key is encrypted for a peer. */
+export const SECRET_KEY_PURPOSE = 'secret key';
+
+type Records = Pick<StoreView, 'get' | 'range'>;
+
+export function newestKeyIn(view: Pick<StoreView, 'get'>): NewestKey | undefined {
+  const kv = view.get(newestKeyKey);
+  return kv && (JSON.parse(kv.value) as NewestKey);
+}
+
+/** The ids of all keys that somebody keeps. */
+export const keyIdsIn = (view: Records): readonly string[] => [
+  ...new Set(
+    view
+      .range(boxesPrefix, boxesEnd)
+      .kvs.map(({ key }) => key.slice(boxesPrefix.length, key.indexOf('/', boxesPrefix.length))),
+  ),
+];
+
+const membersIn = (view: Records): readonly PeerRecord[] =>
+  view.range(peersPrefix, peersEnd).kvs.map(({ value }) => parsePeer(value));
+
+/**
+ * The peers that keep the keys on disk: those with the cluster's authority, and administrators' machines, so that the
+ * zone can go on from any of them. Others hold them in memory only.
+ */
+export function keepersOf(
+  view: Records,
+  status: Pick<StoreStatus, 'voters' | 'learners'>,
+): readonly PeerId[] {
+  const holders = holdersOf(status);
+  return membersIn(view)
+    .filter(({ endedAtMs }) => endedAtMs === undefined)
+    .filter((one) => holders.includes(one.peer) || rightsOf(one) === 'administrator')
+    .map(({ peer }) => peer);
+}
+
+/** When the last membership ended: whoever had it knows the keys of that time. */
+export const lastEndIn = (view: Records): number =>
+  membersIn(view).reduce((last, { endedAtMs = 0 }) => Math.max(last, endedAtMs), 0);
+
+export const isKeyDue = (view: Records, { madeAtMs }: NewestKey, nowMs: number): boolean =>
+  nowMs - madeAtMs > KEY_LIFE_MS || lastEndIn(view) > madeAtMs;
+
+/** A key in a box for the peer with this sealing key. */
+export const boxTo = (peer: PeerId, to: Uint8Array, { id, key }: SecretKey): Operation => ({
+  type: 'put',
+  key: secretBoxKey(id, peer),
+  value: base64(seal(to, SECRET_KEY_PURPOSE, key)),
+});
+
+/** A key in a box for this member; undefined for strangers. */
+export function boxOf(view: Records, peer: PeerId, key: SecretKey): Operation | undefined {
+  const record = view.get(peerKey(peer));
+  if (record === undefined) return undefined;
+  return boxTo(peer, Buffer.from(parsePeer(record.value).sealingKey, 'base64'), key);
+}

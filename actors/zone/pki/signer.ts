@@ -1,0 +1,152 @@
+// Signs certificates and tokens with the cluster's authority, for this peer and for others as far as each may have them.
+
+import type { Store } from '../../../consensus/index.ts';
+import type { PeerId } from '../../../mesh/index.ts';
+import { failed, ok, SkeinError } from '../../../runtime/index.ts';
+import type { Result } from '../../../runtime/index.ts';
+import type { SecretKey } from '../../objects/store/sealing/secret-cipher.ts';
+import type { AccountAlgorithm, AccountClaims } from '../../objects/pki/account-claims.ts';
+import type { ObjectView } from '../../objects/objects.ts';
+import type { AuthorityKeys } from './certificate-authority.ts';
+import type { BearerClaims } from './bearer-token.ts';
+import type { Issuer } from './certificate-issuer.ts';
+import { notReady } from './not-ready.ts';
+import { parsePeer, peerKey, rightsOf } from './records.ts';
+import type { PeerRecord } from './records.ts';
+import { subjectProblem, verdictOn } from './signing/request-decision.ts';
+import { grantedSubject, isForOwnPod } from './signing-rights.ts';
+import { subjectOf } from './x509-authority.ts';
+import type { ClientSubject } from './x509-authority.ts';
+
+/** What a node asks for may be so new that this peer has not applied it yet. */
+const CATCH_UP_MS = 2_000;
+
+export interface SigningDeskOptions {
+  readonly self: PeerId;
+  readonly store: Pick<Store, 'view' | 'barrier'>;
+  readonly objects: Pick<ObjectView, 'get' | 'list'>;
+  readonly issuer: Issuer;
+  /** All keys of Secrets that this peer has. */
+  readonly secretKeys?: () => readonly SecretKey[];
+  /** The keys that sign for users now, while this peer holds them. */
+  readonly authority: () => AuthorityKeys | undefined;
+  /**
+   * The algorithm for account tokens, which all peers must be able to verify. Default: EdDSA, which the oldest ones
+   * know.
+   */
+  readonly accountAlgorithm?: () => AccountAlgorithm;
+  /** Whether the owner of this bearer token may have tokens made for the account. */
+  readonly mayMakeTokens: (proof: string, claims: AccountClaims) => Promise<boolean>;
+}
+
+/** `asker` is the peer that gets the answer. Errors: unavailable (this peer has no authority), forbidden, invalid. */
+export interface SigningDesk {
+  /** The keys that open Secrets: each member needs them for its pods. */
+  readonly secretKeys: (asker: PeerId) => Result<readonly SecretKey[]>;
+  readonly bearer: (asker: PeerId, claims: BearerClaims) => Promise<Result<string>>;
+  readonly account: (
+    asker: PeerId,
+    claims: AccountClaims,
+    proof: string | undefined,
+  ) => Promise<Result<string>>;
+  readonly client: (
+    asker: PeerId,
+    request: string,
+    subject: ClientSubject,
+    lifeMs: number | undefined,
+  ) => Promise<Result<string>>;
+}
+
+export function createSigningDesk(options: SigningDeskOptions): SigningDesk {
+  const { self, store, objects, issuer, authority } = options;
+
+  const memberOf = (peer: PeerId): PeerRecord | undefined => {
+    const kv = store.view.get(peerKey(peer));
+    const record = kv && parsePeer(kv.value);
+    return record?.endedAtMs === undefined ? record : undefined;
+  };
+
+  /** Whether it holds, at the latest once this peer has caught up. */
+  const holdsSoon = async (holds: () => boolean): Promise<boolean> => {
+    if (holds()) return true;
+    const caughtUp = await store.barrier(CATCH_UP_MS);
+    return caughtUp.ok && holds();
+  };
+
+  /** What a user asked for at the peer itself cannot be checked, so only an administrator's word counts. */
+  const isTrusted = (asker: PeerId): Promise<boolean> =>
+    holdsSoon(() => {
+      const member = memberOf(asker);
+      return asker === self || (member !== undefined && rightsOf(member) === 'administrator');
+    });
+
+  const isApproved = (request: string): boolean =>
+    objects.list('CertificateSigningRequest').some((one) => {
+      const verdict = verdictOn(one);
+      return verdict.type === 'sign' && verdict.request === request;
+    });
+
+  /** Others get a certificate for themselves, or for whom an approved request names. */
+  const subjectFor = async (
+    asker: PeerId,
+    request: string,
+    asked: ClientSubject,
+  ): Promise<Result<ClientSubject>> => {
+    await holdsSoon(() => memberOf(asker) !== undefined);
+    const member = memberOf(asker);
+    if (member === undefined) return failed(refusal(asker, 'is no member of this cluster'));
+    const granted = grantedSubject(member, asked);
+    if (granted !== undefined) return ok(granted);
+    if (await holdsSoon(() => isApproved(request))) {
+      const named = await subjectOf(request);
+      if (!named.ok || subjectProblem(named.value) === undefined) return named;
+    }
+    return failed(refusal(member.name, `joined as a node and is not ${asked.user}`));
+  };
+
+  return {
+    secretKeys: (asker) => {
+      if (memberOf(asker) === undefined)
+        return failed(refusal(asker, 'is no member of this cluster'));
+      const keys = options.secretKeys?.() ?? [];
+      return keys.length === 0 ? failed(notReady()) : ok(keys);
+    },
+    bearer: async (asker, claims) => {
+      const held = authority();
+      if (held === undefined) return failed(notReady());
+      return (await isTrusted(asker))
+        ? ok(issuer.bearer(held, claims))
+        : failed(notForUsers(memberOf(asker)?.name ?? asker));
+    },
+    account: async (asker, claims, proof) => {
+      const held = authority();
+      if (held === undefined) return failed(notReady());
+      const isOwn = (): boolean => {
+        const member = memberOf(asker);
+        const podAt = (namespace: string, name: string) => objects.get('Pod', namespace, name);
+        return member !== undefined && isForOwnPod(member, claims, podAt);
+      };
+      const isAllowed =
+        (await isTrusted(asker)) ||
+        (await holdsSoon(isOwn)) ||
+        (proof !== undefined && (await options.mayMakeTokens(proof, claims)));
+      if (!isAllowed) return failed(notForUsers(memberOf(asker)?.name ?? asker));
+      return ok(issuer.account(held, claims, options.accountAlgorithm?.() ?? 'EdDSA'));
+    },
+    client: async (asker, request, subject, lifeMs) => {
+      const held = authority();
+      if (held === undefined) return failed(notReady());
+      const granted = await subjectFor(asker, request, subject);
+      return granted.ok ? issuer.client(held, request, granted.value, lifeMs) : granted;
+    },
+  };
+}
+
+const refusal = (name: string, why: string): SkeinError =>
+  new SkeinError('forbidden', `${name} ${why}, so nothing is signed for it`);
+
+const notForUsers = (name: string): SkeinError =>
+  new SkeinError(
+    'forbidden',
+    `${name} joined as a node, and cannot have tokens made for users with a client certificate: ask an administrator's peer, with --peer NAME`,
+  );

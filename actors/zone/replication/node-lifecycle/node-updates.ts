@@ -1,0 +1,99 @@
+// Decides which nodes' states the leader has to write now, from what the mesh says of their peers. Pure.
+
+import type { MemberStatus } from '../../../../mesh/index.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
+import { takeTurn } from './eviction-rate-limit.ts';
+import type { NodeStanding } from './eviction-rate-limit.ts';
+import { evictedSinceMs, isLost, judge, lostSinceMs } from './node-health.ts';
+
+/** The label with a node's failure domain inside the zone. */
+const DOMAIN_LABEL = 'topology.kubernetes.io/zone';
+
+/**
+ * `hold`: it is lost, but its pods stay until it is its turn, which is `evict`. `await`: the same for one that said that it
+ * comes back, until its time is over.
+ */
+export type Verdict = 'lose' | 'hold' | 'await' | 'evict' | 'return';
+
+export interface NodeCase {
+  readonly node: Stored<'Node'>;
+  /** Undefined while this leader is new and has not heard of the peer. */
+  readonly status: MemberStatus | 'unknown' | undefined;
+  /** Its peer stopped, and said that it is back within so many milliseconds. */
+  readonly returnsWithinMs?: number | undefined;
+  /** The decision that is being written. */
+  readonly onItsWay: Verdict | undefined;
+}
+
+export interface Verdicts {
+  readonly verdicts: readonly { readonly node: Stored<'Node'>; readonly verdict: Verdict }[];
+  /** How many lost nodes keep their pods for now. */
+  readonly held: number;
+  /** When the next of them may be evicted. */
+  readonly retryAfterMs: number | undefined;
+}
+
+/** `nowMs` is the time since the Unix epoch. */
+export function judgeNodes(cases: readonly NodeCase[], nowMs: number): Verdicts {
+  const { evict, held, retryAfterMs } = takeTurn(
+    cases.map((one) => standingOf(one, nowMs)),
+    nowMs,
+  );
+  const verdicts = cases.flatMap((one) => {
+    const verdict = verdictOn(one, evict, returnsInMs(one, nowMs) !== undefined);
+    return verdict === undefined ? [] : [{ node: one.node, verdict }];
+  });
+  const waits = [retryAfterMs, ...cases.map((one) => returnsInMs(one, nowMs))];
+  const nextMs = Math.min(...waits.map((ms) => ms ?? Infinity));
+  return {
+    verdicts,
+    held: held.length,
+    retryAfterMs: Number.isFinite(nextMs) ? nextMs : undefined,
+  };
+}
+
+const nameOf = (node: Stored<'Node'>): string => node.metadata?.name ?? '';
+
+/** A peer that left has said so itself, so its pods can be evicted at once. */
+const isGone = (status: NodeCase['status']): boolean => status === 'dead' || status === 'unknown';
+
+function verdictOn(
+  { node, status, onItsWay }: NodeCase,
+  evict: ReadonlySet<string>,
+  isReturning: boolean,
+): Verdict | undefined {
+  if (onItsWay !== undefined || status === undefined) return undefined;
+  const isItsTurn = status === 'left' || evict.has(nameOf(node));
+  const verdict = judge(node, status);
+  if (verdict === 'return') return 'return';
+  if (verdict === 'lose') return isReturning ? 'await' : isItsTurn ? 'lose' : 'hold';
+  const isWaiting = isLost(node) && evictedSinceMs(node) === undefined;
+  return isWaiting && isItsTurn ? 'evict' : undefined;
+}
+
+/** The time that a peer still has to come back, if it said that it does; undefined once it is over. */
+function returnsInMs(
+  { node, status, returnsWithinMs = 0 }: NodeCase,
+  nowMs: number,
+): number | undefined {
+  if (status !== 'dead' || evictedSinceMs(node) !== undefined) return undefined;
+  // Since it was lost by the log, so that a new leader counts on. A clock that was set back gives no more time.
+  const leftMs = returnsWithinMs - Math.abs(nowMs - (lostSinceMs(node) ?? nowMs));
+  return leftMs > 0 ? leftMs : undefined;
+}
+
+function standingOf(one: NodeCase, nowMs: number): NodeStanding {
+  const { node, status, onItsWay } = one;
+  const isReturning = returnsInMs(one, nowMs) !== undefined;
+  const isEvicting = onItsWay === 'lose' || onItsWay === 'evict';
+  const evictedMs = isEvicting ? nowMs : evictedSinceMs(node);
+  const isWaiting =
+    onItsWay === undefined && isGone(status) && evictedMs === undefined && !isReturning;
+  return {
+    name: nameOf(node),
+    domain: node.metadata?.labels?.[DOMAIN_LABEL] ?? '',
+    isSilent: status !== 'alive' && status !== 'left' && !isReturning,
+    waitsSinceMs: isWaiting ? (lostSinceMs(node) ?? nowMs) : undefined,
+    evictedMs,
+  };
+}

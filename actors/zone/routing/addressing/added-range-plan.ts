@@ -1,0 +1,168 @@
+// What becomes of a ServiceCIDR that somebody adds: Services get addresses there, until it is deleted. Pure.
+//
+//   made --------> its ranges are in the record, which all machines follow
+//   deleted -----> closed, until the last Service with an address there is gone --> out of the record, and away
+
+import { prefixEnd, speaks } from '../../../../consensus/index.ts';
+import type { StoreView } from '../../../../consensus/index.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
+import { withCondition } from '../../../kinds/meta/conditions.ts';
+import { timestamp } from '../../../kinds/meta/meta.ts';
+import { parseCidr } from '../../../values/cidr.ts';
+import { sameValue } from '../../../kinds/rules/field-rules.ts';
+import { finalizersOf, isEnding, withoutFinalizer } from '../../../objects/finalizers.ts';
+import { addedRanges, addedRangesKey } from '../../../objects/routing/added-ranges.ts';
+import { isInPool } from '../../../objects/routing/address-pool.ts';
+import { contains, doMeet, familyOf } from '../../../objects/routing/range-rules.ts';
+import { networkOf } from '../../../objects/routing/zone-network.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import { addressKey } from '../../../objects/routing/service-addresses.ts';
+import { NO_PLAN } from '../../duties/controller.ts';
+import type { Moment, Plan } from '../../duties/controller.ts';
+
+/** As Kubernetes has it. */
+const FINALIZER = 'networking.k8s.io/service-cidr-finalizer';
+const OWN = 'kubernetes';
+/** Services go without a word to this controller. */
+const LOOK_AGAIN_MS = 5_000;
+const LEVEL_LOOK_MS = 30_000;
+/** The shortest and the longest prefix: more addresses than anybody can use, and too few for one Service. */
+const SIZES = { IPv4: [12, 29], IPv6: [108, 125] } as const;
+
+type Range = Stored<'ServiceCIDR'>;
+
+const rangesOf = ({ spec }: Range): readonly string[] => spec?.cidrs ?? [];
+
+const has = (ranges: readonly string[], address: string): boolean =>
+  ranges.some((range) => contains(range, `${address}/${address.includes(':') ? 128 : 32}`));
+
+/** Why Services cannot have addresses there, as a sentence that says what to do. */
+function problemOf(one: Range, records: StoreView, view: ObjectView): string | undefined {
+  const { services, pods, pool } = networkOf(records);
+  const families = services.map(familyOf);
+  for (const range of rangesOf(one)) {
+    const family = familyOf(range);
+    const [least, most] = SIZES[family];
+    const { bits } = parseCidr(range)!;
+    if (!families.includes(family)) return `this cluster has no ${family}: name ${families.join()}`;
+    if (bits < least || bits > most) {
+      return `${range} must have a prefix from /${least} to /${most}`;
+    }
+    const met = pods.find((other) => doMeet(range, other));
+    if (met !== undefined) return `${range} meets ${met}, where pods are: name another`;
+    // All machines take the range as their own, and would no longer reach this one.
+    const isNew = addedRanges(records)[range] === undefined;
+    const machine = isNew ? machineIn(view, range) : undefined;
+    if (machine !== undefined) return `${range} has the address of ${machine}: name another`;
+    const taken = pool.some(
+      (text) => contains(range, text) || isInPool([text], range.split('/')[0]!),
+    );
+    if (taken) return `${range} meets the pool of addresses for load balancers: name another`;
+  }
+  return undefined;
+}
+
+const machineIn = (view: ObjectView, range: string): string | undefined =>
+  view
+    .list('Node')
+    .find(({ status }) => status?.addresses?.some((one) => has([range], one.address)))?.metadata
+    ?.name;
+
+/** Addresses that belong to Services, and that no other range has. */
+function heldIn(one: Range, others: readonly string[], records: StoreView): readonly string[] {
+  const prefix = addressKey('');
+  return records
+    .range(prefix, prefixEnd(prefix))
+    .kvs.map(({ key }) => key.slice(prefix.length))
+    .filter((address) => has(rangesOf(one), address) && !has(others, address));
+}
+
+export function keepAddedRange(
+  view: ObjectView,
+  records: StoreView,
+  name: string,
+  { nowMs }: Moment,
+): Plan {
+  if (!speaks(records, 'networks')) return untilUpgraded(view.get('ServiceCIDR', '', name), nowMs);
+  const all = view
+    .list('ServiceCIDR')
+    .filter((one) => one.metadata?.name !== OWN && problemOf(one, records, view) === undefined);
+  const open = all.filter((one) => !isEnding(one));
+  const lasting = [...networkOf(records).services, ...open.flatMap(rangesOf)];
+  const closing = all
+    .filter(isEnding)
+    .map((one) => ({ one, held: heldIn(one, lasting, records) }))
+    .filter(({ held }) => held.length > 0);
+  const wanted = Object.fromEntries([
+    ...closing.flatMap(({ one }) => rangesOf(one).map((range) => [range, 'closed'])),
+    ...open.flatMap((one) => rangesOf(one).map((range) => [range, 'open'])),
+  ]) as Readonly<Record<string, string>>;
+  const also = recordWrite(records, wanted);
+  const known = view.get('ServiceCIDR', '', name);
+  if (known === undefined) return { writes: [], also };
+  const held = closing.find(({ one }) => one.metadata?.name === name)?.held ?? [];
+  if (isEnding(known) && held.length === 0) {
+    const isOurs = finalizersOf(known).includes(FINALIZER);
+    return { writes: isOurs ? [withoutFinalizer('ServiceCIDR', known, FINALIZER)] : [], also };
+  }
+  const next = shown(known, problemOf(known, records, view), held, nowMs);
+  return {
+    writes: sameValue(next, known) ? [] : [{ type: 'update', kind: 'ServiceCIDR', object: next }],
+    also,
+    ...(held.length > 0 && { requeueAfterMs: LOOK_AGAIN_MS }),
+  };
+}
+
+/** A peer of an older release would refuse the record, and lead nobody to the range. */
+function untilUpgraded(known: Range | undefined, nowMs: number): Plan {
+  if (known === undefined) return NO_PLAN;
+  const problem = 'some peers run an older release: upgrade them, then run skein upgrade finish';
+  const next = shown(known, problem, [], nowMs);
+  return {
+    writes: sameValue(next, known) ? [] : [{ type: 'update', kind: 'ServiceCIDR', object: next }],
+    requeueAfterMs: LEVEL_LOOK_MS,
+  };
+}
+
+function recordWrite(
+  records: StoreView,
+  wanted: Readonly<Record<string, string>>,
+): NonNullable<Plan['also']> {
+  const kept = records.get(addedRangesKey);
+  const value = JSON.stringify(wanted);
+  if ((kept?.value ?? '{}') === value) return { compare: [], success: [] };
+  return {
+    compare: [{ target: 'mod', key: addedRangesKey, is: '=', to: kept?.modRevision ?? 0 }],
+    success: [{ type: 'put', key: addedRangesKey, value }],
+  };
+}
+
+/** With what its owner is told, and kept from going before its Services. */
+function shown(
+  known: Range,
+  problem: string | undefined,
+  held: readonly string[],
+  nowMs: number,
+): Range {
+  const [first] = held;
+  const verdict =
+    problem !== undefined
+      ? { status: 'False', reason: 'RangeNotUsable', message: problem }
+      : first !== undefined
+        ? {
+            status: 'False',
+            reason: 'Terminating',
+            message: `Services have addresses there, such as ${first}: it goes with the last of them`,
+          }
+        : { status: 'True', reason: 'Served', message: 'Services get their addresses here' };
+  const now = timestamp(nowMs);
+  const ready = { type: 'Ready', lastTransitionTime: now, ...verdict };
+  const conditions = withCondition(known.status?.conditions ?? [], ready, now);
+  const finalizers = finalizersOf(known);
+  const isKept = problem !== undefined || finalizers.includes(FINALIZER) || isEnding(known);
+  return {
+    ...known,
+    metadata: { ...known.metadata, ...(!isKept && { finalizers: [...finalizers, FINALIZER] }) },
+    status: { ...known.status, conditions: [...conditions] },
+  };
+}

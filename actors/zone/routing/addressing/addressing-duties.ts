@@ -1,0 +1,26 @@
+// Lists all duties of this folder, for the peer to run.
+
+import type { Store } from '../../../../consensus/index.ts';
+import { createPortWatch } from '../../../objects/routing/port-watch.ts';
+import type { Objects } from '../../../objects/objects.ts';
+import { controllerDuty } from '../../duties/controller-actor.ts';
+import type { DutyDefinition } from '../../duties/duty.ts';
+import { loadBalancerController } from './load-balancer-controller.ts';
+import { podRangeController } from './pod-range-controller.ts';
+import type { Membership } from './pod-range-controller.ts';
+import { serviceAddressController } from './service-address-controller.ts';
+import { serviceRangeController } from './service-range-controller.ts';
+
+export const addressingDuties = (
+  store: Pick<Store, 'view' | 'watch'>,
+  objects: Objects,
+  membership: Membership,
+  /** The ports of this peer, which stand for those of all. */
+  ownPorts: readonly number[] = [],
+): readonly DutyDefinition[] =>
+  [
+    serviceRangeController(store.view),
+    serviceAddressController,
+    podRangeController(store, membership),
+    loadBalancerController(store, createPortWatch(store, objects.view), ownPorts),
+  ].map((controller) => controllerDuty(controller, objects));

@@ -1,0 +1,259 @@
+// Gives Services of type LoadBalancer their addresses, and says so in their status.
+//
+//   no pool             the addresses of all ready machines, or of those with its pods for the policy Local
+//   a pool              one address of it for each family, which belongs to the Service until that is gone
+//   left to others      what they write into the status stays
+//
+// It also records the order in which ports of machines are claimed, and tells claimants that have to wait.
+
+import type { LoadBalancerIngress, Node, Service } from 'kubernetes-types/core/v1.d.ts';
+import { levelKey, prefixEnd } from '../../../../consensus/index.ts';
+import type {
+  Compare,
+  Operation,
+  Store,
+  StoreView,
+  WatchEvent,
+} from '../../../../consensus/index.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
+import { findCondition } from '../../../kinds/meta/conditions.ts';
+import { sameJson } from '../../../kinds/values/canonical-json.ts';
+import { watchAlways } from '../../../objects/store/resumable-watch.ts';
+import {
+  freeOfPool,
+  heldOfPool,
+  isInPool,
+  LOAD_BALANCER_DUTY,
+  poolKey,
+  poolPrefix,
+} from '../../../objects/routing/address-pool.ts';
+import {
+  isExcludedFromBalancers,
+  isLoopback,
+  SSH_PORT,
+} from '../../../objects/routing/machine-ports.ts';
+import { isBalancedHere } from '../../../objects/routing/port-claims.ts';
+import type { PortTable } from '../../../objects/routing/port-table.ts';
+import type { PortWatch } from '../../../objects/routing/port-watch.ts';
+import { wantedAddresses } from '../../../objects/routing/load-balancing.ts';
+import { familyOf } from '../../../objects/routing/range-rules.ts';
+import { takenByMachines } from '../../../objects/routing/reserved-addresses.ts';
+import type { IpFamily } from '../../../objects/routing/range-rules.ts';
+import { networkKey, networkOf } from '../../../objects/routing/zone-network.ts';
+import type { ObjectView, ObjectWrite } from '../../../objects/objects.ts';
+import { SERVICE_LABEL, slicesOfService } from '../../../objects/routing/service-slices.ts';
+import type { Controller, Note, Plan } from '../../duties/controller.ts';
+import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
+import { planConflictEvents, planPortOrder, reachableEntries } from './port-conflicts.ts';
+
+/** Clients use the first few in any case, and each change of a machine writes them all. */
+const MACHINES_LIMIT = 64;
+/** The work keys for the ports of all machines. Those of Services have a slash. */
+const [ORDER, CONFLICTS] = ['order', 'conflicts'];
+
+/** By which others reach a machine; none while it is not ready. */
+function addressesOf(node: Readonly<Node>): readonly string[] {
+  const { status } = node;
+  const isReady = findCondition(status?.conditions, 'Ready')?.status === 'True';
+  if (!isReady || isExcludedFromBalancers(node)) return [];
+  const of = (kind: string): readonly string[] =>
+    (status?.addresses ?? []).filter(({ type }) => type === kind).map(({ address }) => address);
+  const outer = of('ExternalIP');
+  return outer.length > 0 ? outer : of('InternalIP');
+}
+
+/** The machines that serve it, always in the same order. */
+function machinesFor(view: ObjectView, { metadata, spec }: Stored<'Service'>): readonly string[] {
+  const { namespace = '', name = '' } = metadata ?? {};
+  const withPods = new Set(
+    slicesOfService(view, namespace, name).flatMap(({ endpoints }) =>
+      endpoints
+        .filter(({ conditions }) => conditions?.ready !== false)
+        .map(({ nodeName }) => nodeName),
+    ),
+  );
+  const isLocal = spec?.externalTrafficPolicy === 'Local';
+  const families = spec?.ipFamilies ?? ['IPv4'];
+  const all = view
+    .list('Node')
+    .filter((node) => !isLocal || withPods.has(node.metadata?.name))
+    .flatMap(addressesOf)
+    .filter((address) => families.includes(familyOf(address)));
+  // Machines whose pods are processes have loopback addresses, which others cannot use.
+  const outer = all.filter((address) => !isLoopback(address));
+  return outer.length > 0 ? outer : all;
+}
+
+/** What one Service has of the pool, and what it gets. */
+interface Share {
+  readonly notes: readonly Note[];
+  readonly addresses: readonly string[];
+  readonly compare: readonly Compare[];
+  readonly success: readonly Operation[];
+}
+
+function shareOf(
+  service: Stored<'Service'> | undefined,
+  key: string,
+  pool: readonly string[],
+  held: ReadonlyMap<string, string>,
+  taken: ReadonlyMap<string, string>,
+): Share {
+  const own = [...held.keys()].filter((address) => held.get(address) === key);
+  const wanted = service === undefined ? [] : wantedAddresses(service);
+  const notes: Note[] = [];
+  const isTaken = (address: string): boolean => held.has(address) || taken.has(address);
+  const families = (service?.spec?.ipFamilies ?? []) as readonly IpFamily[];
+  const addresses = families.flatMap((family) => {
+    const asked = wanted.find((address) => familyOf(address) === family);
+    const kept = own.find((address) => familyOf(address) === family);
+    if (asked === undefined) {
+      const found = kept ?? freeOfPool(pool, family, isTaken);
+      return found === undefined ? [] : [found];
+    }
+    const holder = held.get(asked) ?? key;
+    const refusal = isInPool(pool, asked) ? taken.get(asked) : 'is not in the pool';
+    if (holder === key && refusal === undefined) return [asked];
+    const why = holder === key ? refusal : `belongs to ${holder}`;
+    const message = `${asked} ${why}: choose another, or change the pool with skein network set --pool`;
+    notes.push(warning(service!, message));
+    return [];
+  });
+  if (service !== undefined && addresses.length === 0 && notes.length === 0) {
+    const message = `no address of the pool is free: add some with skein network set --pool`;
+    notes.push(warning(service, message));
+  }
+  const freed = own.filter((address) => !addresses.includes(address)).map(poolKey);
+  const added = addresses.filter((address) => !own.includes(address)).map(poolKey);
+  return {
+    addresses,
+    notes,
+    compare: [
+      ...freed.map((one) => ({ target: 'value', key: one, is: '=', to: key }) as const),
+      ...added.map((one) => ({ target: 'create', key: one, is: '=', to: 0 }) as const),
+    ],
+    success: [
+      ...freed.map((one) => ({ type: 'delete', key: one }) as const),
+      ...added.map((one) => ({ type: 'put', key: one, value: key }) as const),
+    ],
+  };
+}
+
+const warning = (about: Service, message: string): Note => ({
+  kind: 'Service',
+  about,
+  type: 'Warning',
+  reason: 'AllocationFailed',
+  message,
+});
+
+function statusWrites(
+  service: Stored<'Service'>,
+  entries: readonly LoadBalancerIngress[],
+): readonly ObjectWrite[] {
+  const ingress = entries.slice(0, MACHINES_LIMIT).map((entry) => ({ ...entry, ipMode: 'VIP' }));
+  const loadBalancer = ingress.length === 0 ? {} : { ingress };
+  if (sameJson(service.status?.loadBalancer ?? {}, loadBalancer)) return [];
+  const object = { ...service, status: { ...service.status, loadBalancer } };
+  return [{ type: 'update', kind: 'Service', object }];
+}
+
+function reconcile(
+  view: ObjectView,
+  records: StoreView,
+  key: string,
+  table: PortTable,
+  peerPorts: readonly number[],
+): Plan {
+  const { namespace, name } = parseWorkKey(key);
+  const network = networkOf(records);
+  const service = view.get('Service', namespace, name);
+  const isBalanced =
+    service?.spec?.type === 'LoadBalancer' && service.metadata?.deletionTimestamp === undefined;
+  const isOurs = service !== undefined && isBalancedHere(service, records);
+  const hasPool = network.pool.length > 0;
+  const asking = isOurs && hasPool ? service : undefined;
+  const share = shareOf(asking, key, network.pool, heldOfPool(records), takenByMachines(view));
+  const also = { compare: share.compare, success: share.success };
+  if (service === undefined) return share.success.length === 0 ? NO_PLAN : { writes: [], also };
+  // Nobody else takes the addresses away from a Service that has become one of another type.
+  if (isBalanced && !isOurs) return { writes: [], also };
+  const onMachines = isOurs && !hasPool;
+  const entries = onMachines
+    ? reachableEntries(service, machinesFor(view, service), table, peerPorts)
+    : share.addresses.map((ip) => ({ ip }));
+  const writes = statusWrites(service, entries);
+  return { writes, also, notes: [...share.notes, ...(onMachines ? sshNotes(service) : [])] };
+}
+
+const sshNotes = (service: Stored<'Service'>): readonly Note[] =>
+  (service.spec?.ports ?? []).some(({ port }) => port === SSH_PORT)
+    ? [
+        warning(
+          service,
+          `port ${SSH_PORT} of the machines stays with their SSH: for an address of its own, name free ones with skein network set --pool, or take another port`,
+        ),
+      ]
+    : [];
+
+const keyOf = ({ metadata }: Readonly<Service>): string =>
+  workKey(metadata?.namespace, metadata?.name);
+
+const balanced = (view: ObjectView): readonly Stored<'Service'>[] =>
+  view.list('Service').filter(({ spec }) => spec?.type === 'LoadBalancer');
+
+const isLocal = (view: ObjectView, namespace: string, name: string): boolean => {
+  const spec = view.get('Service', namespace, name)?.spec;
+  return spec?.type === 'LoadBalancer' && spec.externalTrafficPolicy === 'Local';
+};
+
+export const loadBalancerController = (
+  store: Pick<Store, 'view' | 'watch'>,
+  ports: PortWatch,
+  ownPorts: readonly number[],
+): Controller => ({
+  name: LOAD_BALANCER_DUTY,
+  writes: { Service: ['update-status'] },
+  kinds: ['Service', 'Node', 'EndpointSlice'],
+  keysOf: ({ kind, key, object, previous }, view) => {
+    if (kind === 'Service') {
+      const types = [object, previous].map((one) => (one as Service | undefined)?.spec?.type);
+      return types.includes('LoadBalancer') ? [workKey(key.namespace, key.name)] : [];
+    }
+    if (kind === 'EndpointSlice') {
+      const service = (object ?? previous)?.metadata?.labels?.[SERVICE_LABEL] ?? '';
+      return isLocal(view, key.namespace, service) ? [workKey(key.namespace, service)] : [];
+    }
+    const [next, old] = [object, previous].map((one) => addressesOf((one ?? {}) as Node).join());
+    return next === old ? [] : balanced(view).map(keyOf);
+  },
+  watchRecords: (view, concerned) => {
+    const changed = (): void => concerned(balanced(view).map(keyOf));
+    /** An address that is free again is for those that wait for one. */
+    const freed = (events: readonly WatchEvent[]): void => {
+      if (!events.some(({ type }) => type === 'delete')) return;
+      const waiting = balanced(view).filter(({ status }) => !status?.loadBalancer?.ingress?.length);
+      concerned(waiting.map(keyOf));
+    };
+    const reorder = (): void => concerned([ORDER]);
+    const stops = [
+      ports.watch(() => concerned([ORDER, CONFLICTS, ...balanced(view).map(keyOf)])),
+      watchAlways(store, levelKey, `${levelKey}\0`, { events: reorder, skipped: reorder }),
+      watchAlways(store, networkKey, `${networkKey}\0`, { events: changed, skipped: changed }),
+      watchAlways(store, poolPrefix, prefixEnd(poolPrefix), { events: freed, skipped: changed }),
+    ];
+    return () => stops.forEach((stop) => stop());
+  },
+  // Also those that have an address and are gone.
+  allKeys: (view) => [
+    ORDER,
+    CONFLICTS,
+    ...new Set([...balanced(view).map(keyOf), ...heldOfPool(store.view).values()]),
+  ],
+  reconcile: (view, key, moment) => {
+    const peerPorts = [...ownPorts, networkOf(store.view).podPort];
+    if (key === ORDER) return planPortOrder(ports.table(), store.view, moment.nowMs);
+    if (key === CONFLICTS) return planConflictEvents(ports.table(), view, peerPorts, moment);
+    return reconcile(view, store.view, key, ports.table(), peerPorts);
+  },
+});

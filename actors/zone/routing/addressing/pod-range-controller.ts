@@ -1,0 +1,122 @@
+// Gives each node a range of addresses for its pods, and takes it back when the node is gone for good.
+//
+//   Node comes, with a container engine --> one free part of the zone's range: record and Node in one transaction
+//   Node deleted, its peer still a member --> kept, because its pods go on, and given again to the new Node
+//   Node and membership gone --> free
+
+import type { Compare, Operation, Store, StoreView } from '../../../../consensus/index.ts';
+import { prefixEnd } from '../../../../consensus/index.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
+import { watchAlways } from '../../../objects/store/resumable-watch.ts';
+import {
+  freeNodeRange,
+  heldRanges,
+  nodeRangeKey,
+  POD_RANGES_DUTY,
+} from '../../../objects/routing/node-ranges.ts';
+import { familyOf } from '../../../objects/routing/range-rules.ts';
+import { networkKey, networkOf } from '../../../objects/routing/zone-network.ts';
+import type { ObjectView, ObjectWrite } from '../../../objects/objects.ts';
+import type { Controller, Note, Plan } from '../../duties/controller.ts';
+
+/** The most nodes in one transaction. The rest follows at once. */
+const NODES_LIMIT = 50;
+
+const KEY = 'nodes';
+
+/** What says whether a machine may come back. */
+export interface Membership {
+  readonly isMember: (node: string) => boolean;
+  /** The prefix of the records that this depends on. */
+  readonly prefix: string;
+}
+
+/** Pods that run as processes have addresses of their machine. */
+const hasEngine = ({ metadata }: Stored<'Node'>): boolean =>
+  metadata?.annotations?.['skein.dev/drivers']?.includes('cri') === true;
+
+function withRanges(node: Stored<'Node'>, ranges: readonly string[]): ObjectWrite | undefined {
+  if (node.spec?.podCIDRs?.join() === ranges.join()) return undefined;
+  const spec = { ...node.spec, podCIDR: ranges[0]!, podCIDRs: [...ranges] };
+  return { type: 'update', kind: 'Node', object: { ...node, spec } };
+}
+
+function reconcile(view: ObjectView, records: StoreView, isMember: Membership['isMember']): Plan {
+  const { pods } = networkOf(records);
+  const families = [...new Set(pods.map(familyOf))];
+  const held = new Map(heldRanges(records));
+  const writes: ObjectWrite[] = [];
+  const notes: Note[] = [];
+  const compare: Compare[] = [];
+  const success: Operation[] = [];
+  for (const [range, node] of held) {
+    if (view.get('Node', '', node) !== undefined || isMember(node)) continue;
+    const key = nodeRangeKey(range);
+    compare.push({ target: 'value', key, is: '=', to: node });
+    success.push({ type: 'delete', key });
+  }
+  const ownKey = (node: string, range: string): string => `${node}/${familyOf(range)}`;
+  const own = new Map([...held].map(([range, node]) => [ownKey(node, range), range]));
+  for (const node of view.list('Node').filter(hasEngine)) {
+    if (writes.length === NODES_LIMIT) break;
+    const name = node.metadata?.name ?? '';
+    const ranges = families.map((family) => {
+      const kept = own.get(`${name}/${family}`);
+      if (kept !== undefined) return kept;
+      const range = freeNodeRange(pods, family, (part) => held.has(part));
+      if (range === undefined) return undefined;
+      held.set(range, name);
+      const key = nodeRangeKey(range);
+      compare.push({ target: 'create', key, is: '=', to: 0 });
+      success.push({ type: 'put', key, value: name });
+      return range;
+    });
+    const whole = ranges.filter((range) => range !== undefined);
+    if (whole.length < families.length) {
+      const message = `no range for its pods is left in ${pods.join(', ')}: add one with skein network set --pod-range`;
+      notes.push({
+        kind: 'Node',
+        about: node,
+        type: 'Warning',
+        reason: 'CIDRNotAvailable',
+        message,
+      });
+    }
+    const write = whole.length === 0 ? undefined : withRanges(node, whole);
+    if (write !== undefined) writes.push(write);
+  }
+  // What is freed here is given in the next transaction, and no change of a Node would ask for that.
+  const isFreed = notes.length > 0 && success.some(({ type }) => type === 'delete');
+  const isWhole = writes.length < NODES_LIMIT && !isFreed;
+  return { writes, notes, also: { compare, success }, ...(isWhole ? {} : { requeueAfterMs: 1 }) };
+}
+
+export const podRangeController = (
+  store: Pick<Store, 'view' | 'watch'>,
+  { isMember, prefix }: Membership,
+): Controller => ({
+  name: POD_RANGES_DUTY,
+  writes: { Node: ['update'] },
+  kinds: ['Node'],
+  keysOf: ({ object, previous }) => {
+    const next = object as Stored<'Node'> | undefined;
+    const old = previous as Stored<'Node'> | undefined;
+    const isSame =
+      next !== undefined &&
+      old !== undefined &&
+      hasEngine(next) === hasEngine(old) &&
+      next.spec?.podCIDRs?.join() === old.spec?.podCIDRs?.join();
+    return isSame ? [] : [KEY];
+  },
+  watchRecords: (_view, concerned) => {
+    const changed = (): void => concerned([KEY]);
+    const watcher = { events: changed, skipped: changed };
+    const stops = [
+      watchAlways(store, networkKey, `${networkKey}\0`, watcher),
+      watchAlways(store, prefix, prefixEnd(prefix), watcher),
+    ];
+    return () => stops.forEach((stop) => stop());
+  },
+  allKeys: () => [KEY],
+  reconcile: (view) => reconcile(view, store.view, isMember),
+});

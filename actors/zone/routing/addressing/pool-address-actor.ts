@@ -1,0 +1,113 @@
+// Holds one address of the pool on this machine, while this peer has the duty for it.
+//
+//   duty taken --> address held, announced at once and each minute --> this machine shall not serve it: ended
+//   ended, or its peer killed --> the kernel lets go of it soon, and meanwhile another machine has announced it
+//   the machine stood still --> the same, so it is not taken back from the next
+
+import type { Actor, Clock, Context, Result } from '../../../../runtime/index.ts';
+import type { AddressAnnouncer } from '../../../objects/routing/address-announcer.ts';
+
+/** How long a machine whose peer was killed still answers for it. Its rules lead to pods as before. */
+const HELD_SECONDS = 20;
+const KEEP_EVERY_MS = 6_000;
+/** The kernel still has it when another machine takes over. */
+const FAILURES_LIMIT = 3;
+/** After the end, so that clients are served until they know the next machine. */
+const LEFT_SECONDS = 3;
+/** Neighbours may miss one, and switches forget. */
+const ANNOUNCED_AT_MS: readonly number[] = [0, 1_000, 4_000];
+const ANNOUNCE_EVERY_MS = 60_000;
+
+export interface PoolAddressOptions {
+  readonly address: string;
+  readonly announcer: AddressAnnouncer;
+  /** This machine cannot have it now, so another one shall. */
+  readonly giveUp: (why: string) => void;
+  /** Whether this machine shall have it, and calls when that may be different. */
+  readonly mayServe: () => boolean;
+  readonly onChange: (changed: () => void) => () => void;
+}
+
+type PoolAddressMessage =
+  | { readonly type: 'keep' }
+  | { readonly type: 'kept'; readonly outcome: Result<void>; readonly askedAtMs: number }
+  | { readonly type: 'announce' }
+  | { readonly type: 'changed' };
+
+interface PoolAddressState extends PoolAddressOptions {
+  readonly unsubscribe: () => void;
+  readonly clock: Clock;
+  /** When the kernel lets go of it, unless it is kept; undefined before it is held. */
+  readonly untilMs: number | undefined;
+  /** How often in a row it was not kept. */
+  readonly failures: number;
+}
+
+type PoolAddressContext = Context<PoolAddressMessage>;
+
+/** By then another machine has it. */
+const isLost = ({ clock, untilMs }: PoolAddressState): boolean =>
+  untilMs !== undefined && clock.monotonicMs() >= untilMs;
+
+function keep({ announcer, address, clock }: PoolAddressState, ctx: PoolAddressContext): void {
+  const askedAtMs = clock.monotonicMs();
+  ctx.run<void>(
+    () => announcer.hold(address, HELD_SECONDS),
+    (outcome) => ({ type: 'kept', outcome, askedAtMs }),
+  );
+  ctx.after('keep', KEEP_EVERY_MS, { type: 'keep' });
+}
+
+function kept(
+  state: PoolAddressState,
+  { outcome, askedAtMs }: Extract<PoolAddressMessage, { type: 'kept' }>,
+  ctx: PoolAddressContext,
+): PoolAddressState {
+  const { address, untilMs } = state;
+  if (!outcome.ok) {
+    const failures = state.failures + 1;
+    if (untilMs === undefined || failures === FAILURES_LIMIT) {
+      state.giveUp(outcome.error.message);
+      ctx.stop(ctx.self);
+    }
+    return { ...state, failures };
+  }
+  if (untilMs === undefined) {
+    ctx.log.info('this machine has an address of a load balancer', { address });
+    for (const ms of ANNOUNCED_AT_MS) ctx.after(`announce ${ms}`, ms, { type: 'announce' });
+  }
+  return { ...state, untilMs: askedAtMs + HELD_SECONDS * 1_000, failures: 0 };
+}
+
+export const poolAddressActor: Actor<PoolAddressMessage, PoolAddressState, PoolAddressOptions> = {
+  start: (options, ctx) => {
+    ctx.self.tell({ type: 'keep' });
+    const unsubscribe = options.onChange(() => ctx.self.tell({ type: 'changed' }));
+    return { ...options, unsubscribe, clock: ctx.clock, untilMs: undefined, failures: 0 };
+  },
+  receive: (state, message, ctx) => {
+    if (isLost(state)) {
+      ctx.stop(ctx.self);
+      return state;
+    }
+    switch (message.type) {
+      case 'keep':
+        keep(state, ctx);
+        return state;
+      case 'kept':
+        return kept(state, message, ctx);
+      case 'announce':
+        state.announcer.announce(state.address);
+        ctx.after('announce', ANNOUNCE_EVERY_MS, { type: 'announce' });
+        return state;
+      case 'changed':
+        if (!state.mayServe()) ctx.stop(ctx.self);
+        return state;
+    }
+  },
+  stopped: (state) => {
+    state.unsubscribe();
+    if (state.untilMs === undefined || isLost(state)) return;
+    void state.announcer.hold(state.address, LEFT_SECONDS);
+  },
+};

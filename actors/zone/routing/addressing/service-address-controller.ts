@@ -1,0 +1,69 @@
+// Shows the cluster addresses of Services as IPAddress objects, as in every cluster. They belong to Services without them.
+
+import type { Service } from 'kubernetes-types/core/v1.d.ts';
+import { randomUuid } from '../../../../runtime/index.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
+import { canonicalAddress } from '../../../values/cidr.ts';
+import { prepareCreate } from '../../../kinds/write-preparation.ts';
+import { familyOf } from '../../../objects/routing/range-rules.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import type { Controller, Moment, Plan } from '../../duties/controller.ts';
+import { NO_PLAN } from '../../duties/controller.ts';
+
+/** By these labels programs tell them from objects that people made. */
+const MANAGER_KEY = 'ipaddress.kubernetes.io/managed-by';
+const MANAGER = 'ipallocator.k8s.io';
+const FAMILY_KEY = 'ipaddress.kubernetes.io/ip-family';
+
+/** In the form that names of IPAddresses have, however people wrote them. `None` is none. */
+const addressesOf = (service: Readonly<Service> | undefined): readonly string[] =>
+  (service?.spec?.clusterIPs ?? []).flatMap((text) => canonicalAddress(text) ?? []);
+
+const isOurs = ({ metadata }: Stored<'IPAddress'>): boolean =>
+  metadata?.labels?.[MANAGER_KEY] === MANAGER;
+
+function reconcile(view: ObjectView, address: string, { nowMs, random }: Moment): Plan {
+  const [holder] = view.listLeadingTo('Service', { address });
+  const isHeld = addressesOf(holder).includes(address);
+  const shown = view.get('IPAddress', '', address);
+  // Somebody made it by hand.
+  if (shown !== undefined && !isOurs(shown)) return NO_PLAN;
+  const { namespace = '', name = '' } = (isHeld ? holder?.metadata : undefined) ?? {};
+  const parent = shown?.spec?.parentRef;
+  if (parent?.namespace === namespace && parent.name === name) return NO_PLAN;
+  // What it was given to cannot change, so the next object follows when this one is gone.
+  if (shown !== undefined)
+    return { writes: [{ type: 'delete', kind: 'IPAddress', object: shown }] };
+  if (!isHeld) return NO_PLAN;
+  const given = {
+    metadata: {
+      name: address,
+      labels: { [FAMILY_KEY]: familyOf(address), [MANAGER_KEY]: MANAGER },
+    },
+    spec: { parentRef: { resource: 'services', namespace, name } },
+  };
+  const made = prepareCreate('IPAddress', given, { nowMs, uid: randomUuid(random) });
+  if (!made.ok) throw new Error(`${address} is no address of a Service: ${made.message}`);
+  return { writes: [{ type: 'create', kind: 'IPAddress', object: made.object }] };
+}
+
+export const serviceAddressController: Controller = {
+  name: 'service-addresses',
+  writes: { IPAddress: ['create', 'delete'] },
+  kinds: ['Service', 'IPAddress'],
+  keysOf: ({ kind, key, object, previous }) => {
+    if (kind === 'IPAddress') return object === undefined ? [key.name] : [];
+    const [next, old] = [object, previous].map((one) => addressesOf(one as Service | undefined));
+    return next!.join() === old!.join() ? [] : [...new Set([...next!, ...old!])];
+  },
+  allKeys: (view) => [
+    ...new Set([
+      ...view.list('Service').flatMap(addressesOf),
+      ...view
+        .list('IPAddress')
+        .filter(isOurs)
+        .map(({ metadata }) => metadata?.name ?? ''),
+    ]),
+  ],
+  reconcile,
+};

@@ -1,0 +1,50 @@
+// Creates the ServiceCIDR `kubernetes`, which shows the address range of Services, as in every cluster. Others are added.
+
+import type { StoreView } from '../../../../consensus/index.ts';
+import { randomUuid } from '../../../../runtime/index.ts';
+import type { Controller, Moment, Plan } from '../../duties/controller.ts';
+import { NO_PLAN } from '../../duties/controller.ts';
+import { networkOf } from '../../../objects/routing/zone-network.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import { findCondition } from '../../../kinds/meta/conditions.ts';
+import { timestamp } from '../../../kinds/meta/meta.ts';
+import { prepareCreate } from '../../../kinds/write-preparation.ts';
+import { SERVICE_RANGE_DUTY } from '../../../objects/routing/added-ranges.ts';
+import { keepAddedRange } from './added-range-plan.ts';
+
+/** Its ranges are those that the zone was founded with. */
+const NAME = 'kubernetes';
+
+function keepOwnRange(view: ObjectView, { nowMs, random }: Moment, cidrs: readonly string[]): Plan {
+  const known = view.get('ServiceCIDR', '', NAME);
+  if (findCondition(known?.status?.conditions, 'Ready')?.status === 'True') return NO_PLAN;
+  const ready = {
+    type: 'Ready',
+    status: 'True',
+    reason: 'Served',
+    message: 'Services get their addresses here',
+    lastTransitionTime: timestamp(nowMs),
+  };
+  const status = { conditions: [ready] };
+  if (known !== undefined) {
+    return { writes: [{ type: 'update', kind: 'ServiceCIDR', object: { ...known, status } }] };
+  }
+  const given = { metadata: { name: NAME }, spec: { cidrs } };
+  const made = prepareCreate('ServiceCIDR', given, { nowMs, uid: randomUuid(random) });
+  if (!made.ok) throw new Error(`the range of Services is not valid: ${made.message}`);
+  return { writes: [{ type: 'create', kind: 'ServiceCIDR', object: { ...made.object, status } }] };
+}
+
+export const serviceRangeController = (records: StoreView): Controller => ({
+  name: SERVICE_RANGE_DUTY,
+  writes: { ServiceCIDR: ['create', 'update', 'update-status', 'delete'] },
+  kinds: ['ServiceCIDR'],
+  keysOf: ({ key }) => [key.name],
+  allKeys: (view) => [
+    ...new Set([NAME, ...view.list('ServiceCIDR').map(({ metadata }) => metadata?.name ?? '')]),
+  ],
+  reconcile: (view, key, moment) =>
+    key === NAME
+      ? keepOwnRange(view, moment, networkOf(records).services)
+      : keepAddedRange(view, records, key, moment),
+});

@@ -1,0 +1,12 @@
+// Creates the definition of ClusterNetworkPolicy once per zone.
+
+import type { Founding } from '../../duties/bootstrap-controller.ts';
+import { clusterPolicyDefinition } from './cluster-policy-definition.ts';
+
+export const clusterPolicyFounding: Founding<'CustomResourceDefinition'> = {
+  duty: 'cluster-network-policy',
+  key: '/skein/policies/founded',
+  kind: 'CustomResourceDefinition',
+  name: clusterPolicyDefinition.metadata!.name!,
+  object: () => clusterPolicyDefinition,
+};

@@ -1,0 +1,278 @@
+// The definition of ClusterNetworkPolicy, a kind that projects around Kubernetes share. Users may replace it.
+
+import type {
+  CustomResourceDefinition,
+  JSONSchemaProps,
+} from 'kubernetes-types/apiextensions/v1.d.ts';
+import type { WrittenSchema } from '../../../kinds/custom/structural-schema.ts';
+
+const ITEMS_LIMIT = 25;
+
+type Properties = Readonly<Record<string, WrittenSchema>>;
+
+const text = (description: string, more: WrittenSchema = {}): WrittenSchema => ({
+  type: 'string',
+  description,
+  ...more,
+});
+
+const fields = (
+  description: string,
+  properties: Properties,
+  required: string[],
+): WrittenSchema => ({
+  type: 'object',
+  description,
+  properties,
+  ...(required.length > 0 && { required }),
+});
+
+/** Exactly one of the fields says what is meant. */
+const oneOf = (description: string, properties: Properties): WrittenSchema => ({
+  ...fields(description, properties, []),
+  minProperties: 1,
+  maxProperties: 1,
+});
+
+const list = (description: string, items: WrittenSchema, minItems = 0): WrittenSchema => ({
+  type: 'array',
+  description,
+  maxItems: ITEMS_LIMIT,
+  ...(minItems > 0 && { minItems }),
+  items,
+});
+
+const labels = (description: string): WrittenSchema => ({
+  ...fields(
+    description,
+    {
+      matchLabels: {
+        type: 'object',
+        description: 'Labels that must all be there, with these values.',
+        additionalProperties: { type: 'string' },
+      },
+      matchExpressions: {
+        type: 'array',
+        description: 'Conditions that must all hold.',
+        items: fields(
+          'A condition for one label.',
+          {
+            key: text('The label.'),
+            operator: text('How its value is compared.', {
+              enum: ['In', 'NotIn', 'Exists', 'DoesNotExist'],
+            }),
+            values: { type: 'array', description: 'For In and NotIn.', items: { type: 'string' } },
+          },
+          ['key', 'operator'],
+        ),
+      },
+    },
+    [],
+  ),
+  'x-kubernetes-map-type': 'atomic',
+});
+
+const pods: Properties = {
+  namespaces: labels('All pods of the namespaces with these labels.'),
+  pods: fields(
+    'Pods with these labels, in namespaces with these labels.',
+    {
+      namespaceSelector: labels('The namespaces. Empty for all.'),
+      podSelector: labels('The pods. Empty for all.'),
+    },
+    ['podSelector'],
+  ),
+};
+
+const portNumber = (description: string): WrittenSchema => ({
+  type: 'integer',
+  format: 'int32',
+  minimum: 1,
+  maximum: 65_535,
+  description,
+});
+
+const port = (protocol: string): WrittenSchema => ({
+  ...fields(
+    `Connections by ${protocol}.`,
+    {
+      destinationPort: oneOf('The port of the pod that is connected to.', {
+        number: portNumber('A single port.'),
+        range: {
+          ...fields(
+            'Ports that follow each other.',
+            { start: portNumber('The first one.'), end: portNumber('The last one.') },
+            ['start', 'end'],
+          ),
+          'x-kubernetes-validations': [
+            { rule: 'self.start < self.end', message: 'start must be less than end' },
+          ],
+        },
+      }),
+    },
+    [],
+  ),
+  minProperties: 1,
+});
+
+const rules = (
+  peers: 'from' | 'to',
+  whom: Properties,
+  validations: WrittenSchema = {},
+): WrittenSchema =>
+  list('The first rule that fits a connection decides about it.', {
+    ...fields(
+      'What happens to some connections.',
+      {
+        name: text('A name for people.', { maxLength: 100 }),
+        action: text('Accept, Deny, or Pass, which leaves the decision to the next tier.', {
+          enum: ['Accept', 'Deny', 'Pass'],
+        }),
+        [peers]: list('The other end. One of them must fit.', oneOf('One kind of end.', whom), 1),
+        protocols: list(
+          'Protocols and ports. Without any, all fit.',
+          oneOf('A protocol, or a port by its name.', {
+            tcp: port('TCP'),
+            udp: port('UDP'),
+            sctp: port('SCTP'),
+            destinationNamedPort: text('The name of a port in the pod that is connected to.'),
+          }),
+          1,
+        ),
+      },
+      ['action', peers],
+    ),
+    ...validations,
+  });
+
+/** A name means another number in each pod, and nothing elsewhere. */
+const NAMES_FOR_PODS: WrittenSchema = {
+  'x-kubernetes-validations': [
+    {
+      rule: '!has(self.protocols) || !self.protocols.exists(one, has(one.destinationNamedPort)) || self.to.all(end, has(end.namespaces) || has(end.pods))',
+      message: 'only pods have ports with names: write the number for nodes and networks',
+    },
+  ],
+};
+
+const outside: Properties = {
+  nodes: labels('The machines whose Nodes have these labels.'),
+  networks: {
+    ...list(
+      'Ranges of addresses, such as 10.0.0.0/8. Pods have addresses, too.',
+      {
+        type: 'string',
+        maxLength: 43,
+        'x-kubernetes-validations': [
+          { rule: 'isCIDR(self)', message: 'must be a range: 10.0.0.0/8' },
+        ],
+      },
+      1,
+    ),
+    'x-kubernetes-list-type': 'set',
+  },
+  domainNames: {
+    ...list('Not supported.', { type: 'string', maxLength: 255 }),
+    'x-kubernetes-validations': [
+      { rule: 'false', message: 'names of domains are not supported: write their networks' },
+    ],
+  },
+};
+
+const spec = fields(
+  'Which connections are allowed or refused.',
+  {
+    tier: text(
+      'Admin decides before NetworkPolicies, Baseline where no NetworkPolicy covers a pod.',
+      {
+        enum: ['Admin', 'Baseline'],
+      },
+    ),
+    priority: {
+      type: 'integer',
+      format: 'int32',
+      minimum: 0,
+      maximum: 1_000,
+      description: 'Lower ones decide first.',
+    },
+    subject: oneOf('The pods that it covers.', pods),
+    ingress: rules('from', pods),
+    egress: rules('to', { ...pods, ...outside }, NAMES_FOR_PODS),
+  },
+  ['tier', 'priority', 'subject'],
+);
+
+const condition = fields(
+  'A condition.',
+  {
+    type: text('Its name.'),
+    status: text('Whether it holds.', { enum: ['True', 'False', 'Unknown'] }),
+    reason: text('Why, in one word.'),
+    message: text('Why, for people.'),
+    lastTransitionTime: text('Since when.', { format: 'date-time' }),
+    observedGeneration: { type: 'integer', format: 'int64', description: 'Of which generation.' },
+  },
+  ['type', 'status', 'reason', 'message', 'lastTransitionTime'],
+);
+
+export const clusterPolicyDefinition: CustomResourceDefinition = {
+  apiVersion: 'apiextensions.k8s.io/v1',
+  kind: 'CustomResourceDefinition',
+  metadata: {
+    name: 'clusternetworkpolicies.policy.networking.k8s.io',
+    annotations: {
+      'api-approved.kubernetes.io':
+        'https://github.com/kubernetes-sigs/network-policy-api/pull/347',
+    },
+  },
+  spec: {
+    group: 'policy.networking.k8s.io',
+    scope: 'Cluster',
+    names: {
+      kind: 'ClusterNetworkPolicy',
+      listKind: 'ClusterNetworkPolicyList',
+      plural: 'clusternetworkpolicies',
+      singular: 'clusternetworkpolicy',
+      shortNames: ['cnp'],
+    },
+    versions: [
+      {
+        name: 'v1alpha2',
+        served: true,
+        storage: true,
+        subresources: { status: {} },
+        additionalPrinterColumns: [
+          { name: 'Tier', type: 'string', jsonPath: '.spec.tier' },
+          { name: 'Priority', type: 'string', jsonPath: '.spec.priority' },
+          { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' },
+        ],
+        schema: {
+          // The published types lack the fields with a prefix.
+          openAPIV3Schema: fields(
+            'Rules about connections of pods, for the whole cluster.',
+            {
+              apiVersion: { type: 'string' },
+              kind: { type: 'string' },
+              metadata: { type: 'object' },
+              spec,
+              status: fields(
+                'What was seen of it.',
+                {
+                  conditions: {
+                    type: 'array',
+                    description: 'One for each type.',
+                    items: condition,
+                    'x-kubernetes-list-type': 'map',
+                    'x-kubernetes-list-map-keys': ['type'],
+                  },
+                },
+                [],
+              ),
+            },
+            ['spec'],
+          ) as JSONSchemaProps,
+        },
+      },
+    ],
+  },
+};

@@ -1,0 +1,78 @@
+// Counts pods by place: all nodes with the same value of a topology key are one place.
+
+import type { Seat } from '../node-state.ts';
+import type { Counts } from './pod-counts.ts';
+
+export interface Places {
+  /** The place of each seat, from 0; -1 for nodes without the label. */
+  readonly of: Int32Array;
+  readonly count: number;
+}
+
+export function placesOf(seats: readonly Seat[], topologyKey: string): Places {
+  const known = new Map<string, number>();
+  const of = new Int32Array(seats.length);
+  for (const [at, { node }] of seats.entries()) {
+    const value = node.traits.labels[topologyKey];
+    if (value === undefined) {
+      of[at] = -1;
+      continue;
+    }
+    const place = known.get(value) ?? known.size;
+    known.set(value, place);
+    of[at] = place;
+  }
+  return { of, count: known.size };
+}
+
+export interface Crowd {
+  readonly places: Places;
+  /** The number of pods near this seat; 0 for nodes without the label. */
+  readonly near: (seat: Seat) => number;
+  readonly total: () => number;
+  /** The lowest number of all places that count; Infinity when there are none. */
+  readonly least: () => number;
+  /** The number of places that count. */
+  readonly size: number;
+  readonly add: (seat: Seat, pods: number) => void;
+}
+
+export interface CrowdOptions {
+  readonly places: Places;
+  readonly seatOf: (node: string) => Seat | undefined;
+  readonly counts: Counts;
+  /** The seats whose pods and places count; all without it. */
+  readonly counted?: (seat: Seat) => boolean;
+  readonly seats: readonly Seat[];
+}
+
+export function createCrowd({ places, seatOf, counts, counted, seats }: CrowdOptions): Crowd {
+  const pods = new Int32Array(places.count);
+  const isOpen = new Uint8Array(places.count);
+  const isCounted = (seat: Seat): boolean =>
+    places.of[seat.at]! >= 0 && (counted === undefined || counted(seat));
+  let total = 0;
+  let least: number | undefined;
+  const add = (seat: Seat, more: number): void => {
+    if (!isCounted(seat)) return;
+    pods[places.of[seat.at]!]! += more;
+    total += more;
+    least = undefined;
+  };
+  for (const seat of counted === undefined ? [] : seats) {
+    if (isCounted(seat)) isOpen[places.of[seat.at]!] = 1;
+  }
+  for (const [node, count] of counts) {
+    const seat = seatOf(node);
+    if (seat !== undefined) add(seat, count);
+  }
+  return {
+    places,
+    near: (seat) => (places.of[seat.at]! < 0 ? 0 : pods[places.of[seat.at]!]!),
+    total: () => total,
+    least: () =>
+      (least ??= pods.reduce((low, n, at) => (isOpen[at] && n < low ? n : low), Infinity)),
+    size: isOpen.reduce((sum, one) => sum + one, 0),
+    add,
+  };
+}

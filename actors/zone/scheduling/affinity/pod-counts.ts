@@ -1,0 +1,249 @@
+// Counts the pods of each node that a question is about, and follows every change instead of counting again.
+//
+// A question is counted once, when it is first asked. From then on, a changed pod finds the questions that concern it
+// by its labels and its owner. The terms of running pods are found by the labels of the pod that they are about.
+
+import type { KindName, Stored } from '../../../kinds/kinds.ts';
+import { controllerOf } from '../../../kinds/meta/meta.ts';
+import { isPodActive, isPodHolding, isSuperseded } from '../../../kinds/pod/pod-status.ts';
+import { matchesLabels } from '../../../kinds/values/label-selectors.ts';
+import type { Labels, Selector } from '../../../kinds/values/label-selectors.ts';
+import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
+import { createTermIndex } from '../../../objects/store/term-index.ts';
+import { firmnessOf } from '../priority.ts';
+import { companyOf, isMeant } from './terms.ts';
+import type { NamespaceLabels, PodSet, StandingTerm } from './terms.ts';
+
+type Pod = Stored<'Pod'>;
+
+/** The number of pods by node. */
+export type Counts = ReadonlyMap<string, number>;
+
+export interface Question {
+  /** Equal for equal questions. */
+  readonly text: string;
+  readonly isAbout: (pod: Pod, labelsOf: NamespaceLabels) => boolean;
+  /** Finds all pods that it may be about. */
+  readonly candidates: (view: CensusView) => readonly Pod[];
+  /** Lists of marks, such as `app=web`. Each pod that it is about has one mark of each list. */
+  readonly marks: readonly (readonly string[])[];
+  /** Whether the labels of namespaces matter. */
+  readonly readsNamespaces: boolean;
+  /** Whether a pod may wait for another answer. */
+  readonly isRule: boolean;
+}
+
+export interface HeldTerm {
+  readonly term: StandingTerm;
+  /** The pods that have this term. */
+  readonly counts: Counts;
+}
+
+export type CensusView = Pick<ObjectView, 'get' | 'list' | 'listOwnedBy' | 'listSelected'>;
+
+export interface Census {
+  readonly count: (question: Question) => Counts;
+  /** The terms of running pods that are about this one. */
+  readonly termsAbout: (pod: Pod) => readonly HeldTerm[];
+  /** How firmly the running pod stands that gives way most easily; Infinity when none runs. */
+  readonly lowestFirmness: () => number;
+  /** Call this for each changed pod and namespace. Returns whether it matters to anything that was asked. */
+  readonly follow: (change: ObjectChange) => boolean;
+}
+
+/** The most questions whose answers are kept; after that, the one that was not asked for longest is forgotten. */
+const QUESTIONS_LIMIT = 4_096;
+
+/** A superseded pod must not keep its own replacement out of its topology domain. */
+const isPresent = (pod: Pod): boolean => isPodHolding(pod) && !isSuperseded(pod);
+
+const ownerMark = (uid: string): string => `owner ${uid}`;
+
+/** Pods of a controller that have not ended and do not end. */
+export const ownedBy = (uid: string): Question => ({
+  text: ownerMark(uid),
+  isAbout: (pod) => isPodActive(pod) && controllerOf(pod)?.uid === uid,
+  candidates: (view) => view.listOwnedBy('Pod', uid),
+  marks: [[ownerMark(uid)]],
+  readsNamespaces: false,
+  isRule: false,
+});
+
+/** Pods that are in all of these sets. `countsEnding` includes those that are being deleted. */
+export function inAll(sets: readonly PodSet[], countsEnding: boolean): Question {
+  const isCounted = countsEnding ? isPresent : isPodActive;
+  return {
+    text: JSON.stringify([countsEnding, sets]),
+    isAbout: (pod, labelsOf) => isCounted(pod) && sets.every((set) => isMeant(set, pod, labelsOf)),
+    candidates: (view) => candidatesOf(view, sets[0]!),
+    marks: sets.flatMap(({ selector }) => marksOf(selector)),
+    readsNamespaces: sets.some(({ namespaceSelector }) => namespaceSelector !== undefined),
+    isRule: true,
+  };
+}
+
+function candidatesOf(view: CensusView, set: PodSet): readonly Pod[] {
+  const { namespaces, namespaceSelector, selector } = set;
+  const selected = view
+    .list('Namespace')
+    .filter(({ metadata }) => matchesLabels(namespaceSelector, metadata?.labels))
+    .map(({ metadata }) => metadata?.name ?? '');
+  return [...new Set([...namespaces, ...selected])].flatMap((namespace) =>
+    view.listSelected('Pod', namespace, selector),
+  );
+}
+
+const marksOf = (selector: Selector | undefined): readonly (readonly string[])[] =>
+  (selector ?? []).flatMap(({ key, operator, values }) =>
+    operator === 'in' ? [values.map((value) => `${key}=${value}`)] : [],
+  );
+
+/** The mark of questions whose pods need no other one. */
+const ANY = '';
+
+const marksIn = (labels: Labels = {}): readonly string[] => [
+  ANY,
+  ...Object.entries(labels).map(([key, value]) => `${key}=${value}`),
+];
+
+/** Finds things by marks. Each is kept under the rarest of its lists of marks. */
+function createFinder<T>() {
+  const index = createTermIndex();
+  const things = new Map<string, T>();
+  const count = (marks: readonly string[]): number =>
+    marks.reduce((sum, mark) => sum + index.count(mark), 0);
+  return {
+    get: (text: string) => things.get(text),
+    size: () => things.size,
+    put: (text: string, marks: readonly (readonly string[])[], thing: T): void => {
+      const rarest = marks.toSorted((a, b) => count(a) - count(b))[0];
+      index.put(text, rarest ?? [ANY]);
+      things.set(text, thing);
+    },
+    delete: (text: string): void => {
+      index.delete(text);
+      things.delete(text);
+    },
+    /** Makes it the last that `first` returns. */
+    renew: (text: string, thing: T): void => {
+      things.delete(text);
+      things.set(text, thing);
+    },
+    first: () => things.keys().next().value,
+    all: () => things.entries(),
+    withAny: (marks: readonly string[]): readonly T[] =>
+      things.size === 0
+        ? []
+        : marks.flatMap((mark) => [...index.keysOf(mark)].map((text) => things.get(text)!)),
+  };
+}
+
+type Tally = Map<string, number>;
+
+function add(tally: Tally, node: string, change: number): void {
+  const next = (tally.get(node) ?? 0) + change;
+  if (next === 0) tally.delete(node);
+  else tally.set(node, next);
+}
+
+interface Answer {
+  readonly question: Question;
+  readonly tally: Tally;
+}
+
+interface Held {
+  readonly term: StandingTerm;
+  readonly counts: Tally;
+}
+
+const nodeOf = (pod: Pod): string => pod.spec?.nodeName ?? '';
+
+/** Whether they count as the same, like most versions of a pod, which differ in their status only. */
+const isAlike = (before: Pod, now: Pod): boolean =>
+  nodeOf(before) === nodeOf(now) &&
+  isPodActive(before) === isPodActive(now) &&
+  isPodHolding(before) === isPodHolding(now) &&
+  isSuperseded(before) === isSuperseded(now) &&
+  firmnessOf(before) === firmnessOf(now) &&
+  JSON.stringify(before.metadata?.labels) === JSON.stringify(now.metadata?.labels);
+
+/** Follows the view from now on, through `follow`. */
+export function createCensus(view: CensusView): Census {
+  const answers = createFinder<Answer>();
+  const held = createFinder<Held>();
+  const firmness = new Map<number, number>();
+  const labelsOf: NamespaceLabels = (name) =>
+    view.get('Namespace', '', name)?.metadata?.labels ?? {};
+
+  /** Counts the priority and the terms of a pod, or takes them away. */
+  const hold = (pod: Pod, change: 1 | -1): void => {
+    if (!isPresent(pod)) return;
+    const firm = firmnessOf(pod);
+    const count = (firmness.get(firm) ?? 0) + change;
+    if (count === 0) firmness.delete(firm);
+    else firmness.set(firm, count);
+    for (const term of companyOf(pod).standing) {
+      const known = held.get(term.text) ?? { term, counts: new Map<string, number>() };
+      if (known.counts.size === 0) held.put(term.text, marksOf(term.pods.selector), known);
+      add(known.counts, nodeOf(pod), change);
+      if (known.counts.size === 0) held.delete(term.text);
+    }
+  };
+  for (const pod of view.list('Pod')) hold(pod, 1);
+
+  /** Adds the pod to the answers that it belongs to, or takes it away. Returns whether pods may wait for one. */
+  const tell = (pod: Pod, change: 1 | -1): boolean => {
+    if (nodeOf(pod) === '') return false;
+    const marks = [...marksIn(pod.metadata?.labels), ownerMark(controllerOf(pod)?.uid ?? '')];
+    const concerned = answers
+      .withAny(marks)
+      .filter(({ question }) => question.isAbout(pod, labelsOf));
+    for (const { tally } of concerned) add(tally, nodeOf(pod), change);
+    return concerned.some(({ question }) => question.isRule);
+  };
+
+  const podChanged = ({ object, previous }: ObjectChange<'Pod'>): boolean => {
+    if (previous !== undefined && object !== undefined && isAlike(previous, object)) return false;
+    if (previous !== undefined) hold(previous, -1);
+    if (object !== undefined) hold(object, 1);
+    const wasMeant = previous !== undefined && tell(previous, -1);
+    const isMeantNow = object !== undefined && tell(object, 1);
+    return wasMeant || isMeantNow;
+  };
+
+  /** The answers that depend on the labels of namespaces are counted again when they are next asked for. */
+  const namespaceChanged = ({ object, previous }: ObjectChange): boolean => {
+    if (JSON.stringify(object?.metadata?.labels) === JSON.stringify(previous?.metadata?.labels)) {
+      return false;
+    }
+    const outdated = [...answers.all()].filter(([, { question }]) => question.readsNamespaces);
+    for (const [text] of outdated) answers.delete(text);
+    return outdated.length > 0;
+  };
+
+  return {
+    count: (question) => {
+      const known = answers.get(question.text);
+      if (known !== undefined) {
+        answers.renew(question.text, known);
+        return known.tally;
+      }
+      if (answers.size() >= QUESTIONS_LIMIT) answers.delete(answers.first()!);
+      const tally: Tally = new Map();
+      for (const pod of question.candidates(view)) {
+        if (nodeOf(pod) !== '' && question.isAbout(pod, labelsOf)) add(tally, nodeOf(pod), 1);
+      }
+      answers.put(question.text, question.marks, { question, tally });
+      return tally;
+    },
+    termsAbout: (pod) =>
+      held
+        .withAny(marksIn(pod.metadata?.labels))
+        .filter(({ term }) => isMeant(term.pods, pod, labelsOf)),
+    lowestFirmness: () => Math.min(...firmness.keys()),
+    follow: (change) =>
+      change.kind === 'Pod'
+        ? podChanged(change as ObjectChange<'Pod'>)
+        : change.kind === ('Namespace' satisfies KindName) && namespaceChanged(change),
+  };
+}

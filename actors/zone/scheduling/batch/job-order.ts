@@ -1,0 +1,60 @@
+// Whose turn it is in the queue for batch work: priority first, then the namespace whose Jobs hold least, then age. Pure.
+
+import type { Amounts } from './dominant-share.ts';
+import { plus, shareOf } from './dominant-share.ts';
+
+export interface WaitingJob {
+  readonly uid: string;
+  readonly namespace: string;
+  readonly priority: number;
+  /** When the Job was created, Unix ms. */
+  readonly sinceMs: number;
+  /** What its waiting pods ask for. */
+  readonly asked: Amounts;
+}
+
+const byAge = (a: WaitingJob, b: WaitingJob): number =>
+  b.priority - a.priority || a.sinceMs - b.sinceMs || (a.uid < b.uid ? -1 : Number(a.uid > b.uid));
+
+/**
+ * The first `limit` Jobs in the order of their turns. What a Job asks for counts as held by its namespace from its turn
+ * on, so that namespaces take turns.
+ */
+export function inTurn<J extends WaitingJob>(
+  jobs: readonly J[],
+  heldBy: (namespace: string) => Amounts,
+  zone: Amounts,
+  limit = Infinity,
+): readonly J[] {
+  const lines = new Map<
+    string,
+    { readonly jobs: J[]; next: number; held: Amounts; share: number }
+  >();
+  for (const job of jobs.toSorted(byAge)) {
+    const line = lines.get(job.namespace);
+    if (line !== undefined) line.jobs.push(job);
+    else {
+      const held = heldBy(job.namespace);
+      lines.set(job.namespace, { jobs: [job], next: 0, held, share: shareOf(held, zone) });
+    }
+  }
+  const turns: J[] = [];
+  while (turns.length < Math.min(limit, jobs.length)) {
+    let first: { readonly jobs: J[]; next: number; held: Amounts; share: number } | undefined;
+    for (const line of lines.values()) {
+      const [one, other] = [line.jobs[line.next], first?.jobs[first.next]];
+      if (one === undefined) continue;
+      const order =
+        other === undefined
+          ? -1
+          : other.priority - one.priority || line.share - first!.share || byAge(one, other);
+      if (order < 0) first = line;
+    }
+    const job = first!.jobs[first!.next]!;
+    turns.push(job);
+    first!.next += 1;
+    first!.held = plus(first!.held, job.asked);
+    first!.share = shareOf(first!.held, zone);
+  }
+  return turns;
+}

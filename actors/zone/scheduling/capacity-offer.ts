@@ -1,0 +1,47 @@
+// Answers another zone how many copies of a pod would fit here, and at which price. Nothing is bound or kept free.
+
+import type { Pod } from 'kubernetes-types/core/v1.d.ts';
+import { createSeededRandom } from '../../../runtime/index.ts';
+import type { Stored } from '../../kinds/kinds.ts';
+import type { Offer } from '../../objects/federation/capacity-offers.ts';
+import type { ClusterView } from './cluster-view.ts';
+import { pendingPod } from './demand.ts';
+import { pricesOf, tranchesOf } from './prices.ts';
+import { schedule } from './schedule.ts';
+
+export interface OfferWish {
+  /** A pod as the workload would make it. */
+  readonly pod: Pod;
+  /** The result of `runtimeHandlerOf` for it. */
+  readonly handler: string | undefined;
+  readonly count: number;
+  /** Pods of the workload that have a node already. */
+  readonly running: readonly Stored<'Pod'>[];
+}
+
+export function offerFor(view: ClusterView, { pod, handler, count, running }: OfferWish): Offer {
+  const wanted = Array.from({ length: count }, (_, at) => {
+    const name = `${pod.metadata?.name}-${at}`;
+    return pendingPod({ ...pod, metadata: { ...pod.metadata, name, uid: name } }, handler);
+  });
+  const prices = pricesOf(view.nodes);
+  // The home zone chooses the zone for new claims from these offers.
+  const storage = { ...view.storage, zoneRefusal: () => undefined };
+  // Nobody ends for pods of another zone that may come.
+  const decisions = schedule(
+    { ...view, storage, allowsPreemption: false },
+    wanted,
+    createSeededRandom(0),
+  );
+  return {
+    fits: tranchesOf(
+      decisions.flatMap((decision) =>
+        decision.type === 'placed' ? [prices.ofPod(decision.pending.demand, decision.node)] : [],
+      ),
+    ),
+    runs: tranchesOf(
+      running.map((one) => prices.ofPod(pendingPod(one, handler).demand, one.spec?.nodeName ?? '')),
+    ),
+    isPriced: prices.isPriced,
+  };
+}

@@ -1,0 +1,66 @@
+// What each node is worth to a running pod, in the scheduler's points, as if it were nowhere and had to be placed now.
+
+import { createSeededRandom } from '../../../../runtime/index.ts';
+import type { ClusterView } from '../cluster-view.ts';
+import type { PendingPod } from '../demand.ts';
+import { openBatch, refusedForGood } from '../open-batch.ts';
+import { domainCost, refusedBy } from '../schedule.ts';
+import type { Verdict } from '../schedule.ts';
+import { NODE_POINTS, PREFERENCE_POINTS, roomPoints, traitPoints } from '../scores.ts';
+import type { Seat } from '../node-state.ts';
+import { useWithout } from './use.ts';
+
+export interface Appraisal extends Verdict {
+  /** Whether no pod that leaves could change the reason. */
+  readonly isForGood: boolean;
+  /** For what the pod asks itself, of nodes and of other pods. */
+  readonly wishes: number;
+  /** For being apart from other pods of its controller. */
+  readonly spread: number;
+  readonly room: number;
+  /** For how busy the node is at this moment. */
+  readonly load: number;
+}
+
+export function appraise(view: ClusterView, pending: PendingPod): readonly Appraisal[] {
+  const { demand, group, pod } = pending;
+  const batch = openBatch(vacated(view, pending), [pending], createSeededRandom(0));
+  const rules = batch.company.rulesFor(pending);
+  const home = batch.seatOf(pod.spec?.nodeName ?? '');
+  if (home === undefined) return [];
+  const { onNode, inDomain, add } = batch.neighboursOf(group);
+  const { name, domain } = home.node.traits;
+  add(name, domain, -1);
+  return batch.company.without([pod], home, () => {
+    const reasons = batch.seats.map((seat) => refusedBy(batch, pending, rules, seat));
+    const likings = new Map<Seat, number>();
+    if (rules?.hasWishes === true) {
+      const open = batch.seats.filter((_seat, at) => reasons[at] === undefined);
+      rules.likings(open).forEach((liking, at) => likings.set(open[at]!, liking));
+    }
+    const costOf = domainCost(pending, { rules }, inDomain);
+    return batch.seats.map((seat, at) => {
+      const { traits } = seat.node;
+      const idle = traitPoints(demand, { ...seat.node, load: () => undefined });
+      return {
+        seat,
+        reason: reasons[at],
+        isForGood: refusedForGood(batch, pending, seat) !== undefined,
+        wishes: idle + PREFERENCE_POINTS * (likings.get(seat) ?? 0),
+        spread: -NODE_POINTS * onNode(traits.name) - costOf(inDomain.get(traits.domain) ?? 0),
+        room: roomPoints(demand, seat),
+        load: traitPoints(demand, seat.node) - idle,
+      };
+    });
+  });
+}
+
+/** The same zone without what a running pod takes of its node. */
+function vacated(view: ClusterView, { pod, demand }: PendingPod): ClusterView {
+  const nodes = view.nodes.map((one) =>
+    one.traits.name === pod.spec?.nodeName
+      ? { ...one, use: useWithout(one.use, demand.allocation) }
+      : one,
+  );
+  return { ...view, nodes };
+}

@@ -1,0 +1,88 @@
+// Where a pod can be, in order: the nodes of each place, ranked once for all pods with the same demand.
+//
+//   demand --filter, score--> a ranking for each place --less what a node costs this pod--> its best node there
+//
+// A place is a failure domain. If the pod says something about other pods, its nodes are also equal for that.
+
+import type { CompanyRules } from './affinity/affinity-and-topology-spread.ts';
+import { refusedByRoom } from './filters.ts';
+import type { Batch, Place } from './open-batch.ts';
+import { refusedForGood } from './open-batch.ts';
+import type { PendingPod } from './demand.ts';
+import type { Ranked } from './ranking.ts';
+import { createRanking } from './ranking.ts';
+import { NODE_POINTS, roomPoints, traitPoints } from './scores.ts';
+import type { OpenSeat } from './node-state.ts';
+
+/** What a node costs, in points; Infinity where a pod cannot be. */
+type Cost = (seat: OpenSeat) => number;
+
+/**
+ * A group on more than this part of all nodes has rankings of its own: for it, a shared one would be searched to its end.
+ */
+const WIDESPREAD = 0.25;
+
+const nothing: Cost = () => 0;
+
+function crowding(batch: Batch, group: string): Cost {
+  const { onNode } = batch.neighboursOf(group);
+  return ({ node }) => NODE_POINTS * onNode(node.traits.name);
+}
+
+function rankPlaces(
+  batch: Batch,
+  pending: PendingPod,
+  rules: CompanyRules | undefined,
+  costOf: Cost,
+): readonly Place[] {
+  const { demand } = pending;
+  const fixed: number[] = [];
+  const judge = (seat: OpenSeat): number | undefined => {
+    if (refusedByRoom(demand, seat) !== undefined) return undefined;
+    return fixed[seat.at]! + roomPoints(demand, seat) - costOf(seat);
+  };
+  const byPlace = new Map<string, Ranked[]>();
+  for (const seat of batch.seats) {
+    const { traits } = seat.node;
+    if (refusedForGood(batch, pending, seat) !== undefined) continue;
+    // Adds less than a point at random, so that equal nodes are not always used in the same order.
+    fixed[seat.at] = traitPoints(demand, seat.node) + batch.random.float() / 1_000;
+    const points = judge(seat);
+    if (points === undefined) continue;
+    const name = rules === undefined ? traits.domain : `${rules.placeOf(seat)} ${traits.domain}`;
+    const entries = byPlace.get(name) ?? [];
+    entries.push({ seat, points, version: seat.version });
+    byPlace.set(name, entries);
+  }
+  return [...byPlace.values()].map((entries) => ({
+    domain: entries[0]!.seat.node.traits.domain,
+    sample: entries[0]!.seat,
+    ranking: createRanking(entries, judge),
+  }));
+}
+
+export interface Choice {
+  readonly places: readonly Place[];
+  /** What a node costs this pod in particular, which the rankings do not hold. */
+  readonly costOf: Cost;
+}
+
+export function choiceFor(
+  batch: Batch,
+  pending: PendingPod,
+  rules: CompanyRules | undefined,
+): Choice {
+  const { likeness, group } = pending;
+  const isWidespread = batch.neighboursOf(group).nodes() > batch.seats.length * WIDESPREAD;
+  const key = `${isWidespread ? group : ''} ${likeness} ${rules?.dividedBy ?? ''}`;
+  const neighbours = crowding(batch, group);
+  const places =
+    batch.ranked.get(key) ?? rankPlaces(batch, pending, rules, isWidespread ? neighbours : nothing);
+  batch.ranked.set(key, places);
+  const own = isWidespread ? nothing : neighbours;
+  const costOf: Cost =
+    rules?.dependsOnNode === true
+      ? (seat) => (rules.refuses(seat) === undefined ? own(seat) : Infinity)
+      : own;
+  return { places, costOf };
+}

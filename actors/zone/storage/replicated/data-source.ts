@@ -1,0 +1,75 @@
+// Finds the data that a new replicated volume begins with: that of another claim, or of a snapshot. Pure.
+
+import type { StoreView } from '../../../../consensus/index.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
+import { bytesQuantity } from '../../../values/quantity.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import { isReplicated, makesClones } from '../../../objects/storage/replicated-volumes.ts';
+import { allCopies, readCopies } from '../../../objects/storage/volume-replicas.ts';
+import { storageBytes } from '../../../objects/storage/volume-claims.ts';
+import { getContent, getSnapshot } from '../snapshots/snapshot-kinds.ts';
+
+export interface FirstData {
+  /** The replicated volume that has it. */
+  readonly volume: string;
+  readonly sizeBytes: number;
+  /** The machines that can make a copy of it at one moment. */
+  readonly nodes: readonly string[];
+}
+
+type View = Pick<ObjectView, 'get' | 'list'>;
+
+/** Undefined for a claim that begins empty; a sentence says why there is no such data. */
+export function firstData(
+  view: View,
+  records: StoreView,
+  claim: Stored<'PersistentVolumeClaim'>,
+): FirstData | string | undefined {
+  const source = claim.spec?.dataSourceRef ?? claim.spec?.dataSource;
+  if (source === undefined) return undefined;
+  const namespace = claim.metadata?.namespace ?? '';
+  const what = `${source.kind} "${source.name}"`;
+  const volume =
+    source.kind === 'VolumeSnapshot'
+      ? volumeOfSnapshot(view, namespace, source.name)
+      : volumeOfClaim(view, namespace, source.name);
+  if (volume === undefined) {
+    return `${what} is not there, or not ready, or not of a replicated volume`;
+  }
+  const data = dataOf(view, records, volume);
+  if (typeof data === 'string') return `the data of ${what} cannot be copied: ${data}`;
+  return storageBytes(claim.spec?.resources?.requests) < data.sizeBytes
+    ? `the claim must ask for ${bytesQuantity(data.sizeBytes)} at least, as ${what} has`
+    : data;
+}
+
+function volumeOfClaim(view: View, namespace: string, name: string): string | undefined {
+  const claim = view.get('PersistentVolumeClaim', namespace, name);
+  const volume = view.get('PersistentVolume', '', claim?.spec?.volumeName ?? '');
+  return claim?.status?.phase === 'Bound' && volume !== undefined && isReplicated(volume)
+    ? volume.metadata?.name
+    : undefined;
+}
+
+function volumeOfSnapshot(view: View, namespace: string, name: string): string | undefined {
+  const { status } = getSnapshot(view, namespace, name) ?? {};
+  const content = getContent(view, status?.boundVolumeSnapshotContentName ?? '');
+  return status?.readyToUse === true ? content?.status?.snapshotHandle : undefined;
+}
+
+/** A sentence says why it cannot be copied. */
+export function dataOf(view: View, records: StoreView, volume: string): FirstData | string {
+  const { copies } = readCopies(records, volume) ?? {};
+  if (copies === undefined) return `there is no volume ${volume} of the class replicated`;
+  if (!copies.isFormatted || copies.source !== undefined) return 'no pod has used it yet';
+  const nodes = copies.current.filter((name) => {
+    const node = view.get('Node', '', name);
+    return node !== undefined && makesClones(node);
+  });
+  if (nodes.length > 0) return { volume, sizeBytes: copies.sizeBytes, nodes };
+  return `that needs a data directory on XFS or Btrfs, and there is none on ${copies.current.join(' or ')}. Copy the files by a pod that uses both claims`;
+}
+
+/** Whether another volume begins with the data of this one, and does not have it yet. */
+export const isBeingCopied = (records: StoreView, volume: string): boolean =>
+  [...allCopies(records).values()].some(({ copies }) => copies.source === volume);

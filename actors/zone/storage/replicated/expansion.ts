@@ -1,0 +1,120 @@
+// Lets a replicated volume grow when its claim asks for more, and tells the claim how far it is. Pure.
+//
+//   claim asks for more --> the log says so --> both machines enlarge their copy --> the file system grows --> claim has it
+
+import { findCondition, withCondition, withoutCondition } from '../../../kinds/meta/conditions.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
+import { timestamp } from '../../../kinds/meta/meta.ts';
+import { localCapacityBytes, promisedStorage } from '../../../objects/storage/local-storage.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import type { VolumeCopies } from '../../../objects/storage/volume-replicas.ts';
+import { storageBytes, storageClassOf } from '../../../objects/storage/volume-claims.ts';
+import type { Note } from '../../duties/controller.ts';
+
+type Claim = Stored<'PersistentVolumeClaim'>;
+type StorageVolume = Stored<'PersistentVolume'>;
+
+export interface Grown {
+  readonly copies: VolumeCopies;
+  readonly volume: StorageVolume;
+  readonly claim: Claim;
+  readonly notes: readonly Note[];
+}
+
+const RESIZING = 'Resizing';
+const GROWING = {
+  status: 'True',
+  reason: 'Growing',
+  message: 'it grows once a pod uses it, and its data is on two machines',
+};
+
+/** The same objects where nothing changes. */
+export function grow(
+  view: ObjectView,
+  { copies, volume, claim }: Omit<Grown, 'notes'>,
+  nowMs: number,
+): Grown {
+  const same = { copies, volume, claim, notes: [] };
+  if (claim.status?.phase !== 'Bound') return same;
+  if (copies.growsTo !== undefined) return { ...same, ...progress(claim, copies, nowMs) };
+  const wantedBytes = storageBytes(claim.spec?.resources?.requests);
+  const hasBytes = storageBytes(claim.status.capacity);
+  if (wantedBytes > copies.sizeBytes) {
+    const refusal = whyNot(view, copies, claim, wantedBytes);
+    if (refusal !== undefined) return { ...same, notes: [note(claim, 'Warning', refusal)] };
+    return {
+      copies: { ...copies, growsTo: wantedBytes },
+      // The room is taken from now on.
+      volume: withCapacity(volume, claim.spec?.resources?.requests?.['storage'] ?? '0'),
+      claim: resizing(claim, GROWING, nowMs),
+      notes: [],
+    };
+  }
+  // The claim may have been bound to a larger volume, which says so itself.
+  if (findCondition(claim.status.conditions, RESIZING) === undefined) return same;
+  const capacity = { ...volume.spec?.capacity };
+  const conditions = [...withoutCondition(claim.status.conditions ?? [], RESIZING)];
+  const done = { ...claim, status: { ...claim.status, capacity, conditions } };
+  const said = `Resized volume to ${capacity['storage']}`;
+  const notes = hasBytes < copies.sizeBytes ? [note(claim, 'Normal', said)] : [];
+  return { copies, volume, claim: done, notes };
+}
+
+function whyNot(
+  view: ObjectView,
+  { copies, sizeBytes }: VolumeCopies,
+  claim: Claim,
+  wantedBytes: number,
+): string | undefined {
+  const name = storageClassOf(claim);
+  if (view.get('StorageClass', '', name)?.allowVolumeExpansion !== true) {
+    return `class "${name}" does not let volumes grow: set its allowVolumeExpansion to true`;
+  }
+  const promised = promisedStorage(view);
+  const full = copies.find(({ node }) => {
+    const machine = view.get('Node', '', node);
+    const capacityBytes = (machine && localCapacityBytes(machine)) ?? 0;
+    return (promised.get(node) ?? 0) + wantedBytes - sizeBytes > capacityBytes;
+  });
+  return full && `node ${full.node} has not enough free storage for the larger volume`;
+}
+
+const withCapacity = (volume: StorageVolume, storage: string): StorageVolume => ({
+  ...volume,
+  spec: { ...volume.spec, capacity: { ...volume.spec?.capacity, storage } },
+});
+
+/** The room that the zone counts may be taken by others: images, logs, or whatever else is on the disk. */
+function progress(
+  claim: Claim,
+  { full }: VolumeCopies,
+  nowMs: number,
+): Pick<Grown, 'claim' | 'notes'> {
+  const before = findCondition(claim.status?.conditions, RESIZING);
+  if (full === undefined) {
+    return {
+      claim: before?.status === 'False' ? resizing(claim, GROWING, nowMs) : claim,
+      notes: [],
+    };
+  }
+  const message = `the disk of ${full.join(' and of ')} has no room for the larger volume: free some there, and it goes on`;
+  if (before?.message === message) return { claim, notes: [] };
+  return {
+    claim: resizing(claim, { status: 'False', reason: 'DiskFull', message }, nowMs),
+    notes: [note(claim, 'Warning', message)],
+  };
+}
+
+function resizing(claim: Claim, state: typeof GROWING, nowMs: number): Claim {
+  const condition = { type: RESIZING, ...state };
+  const conditions = [...withCondition(claim.status?.conditions, condition, timestamp(nowMs))];
+  return { ...claim, status: { ...claim.status, conditions } };
+}
+
+const note = (about: Claim, type: Note['type'], message: string): Note => ({
+  kind: 'PersistentVolumeClaim',
+  about,
+  type,
+  reason: type === 'Normal' ? 'VolumeResizeSuccessful' : 'VolumeResizeFailed',
+  message,
+});

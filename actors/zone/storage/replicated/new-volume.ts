@@ -1,0 +1,162 @@
+// Decides on the volume for a claim of the class `replicated`: two machines, one of them that of the first pod. Pure.
+
+import type { PersistentVolume } from 'kubernetes-types/core/v1.d.ts';
+import type { StoreView } from '../../../../consensus/index.ts';
+import { randomUuid } from '../../../../runtime/index.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
+import { prepareCreate } from '../../../kinds/write-preparation.ts';
+import { isEnding } from '../../../objects/finalizers.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import {
+  affinityTo,
+  COPIES_FINALIZER,
+  COPIES_ON_KEY,
+  REPLICATED_PROVISIONER,
+  replicatedPath,
+  replicatedRefusal,
+} from '../../../objects/storage/replicated-volumes.ts';
+import {
+  localVolumeName,
+  PROVISIONED_BY,
+  referenceTo,
+  SELECTED_NODE,
+  storageBytes,
+  storageClassOf,
+  VOLUME_PROTECTION,
+  volumeStatus,
+} from '../../../objects/storage/volume-claims.ts';
+import type { Moment, Plan } from '../../duties/controller.ts';
+import { NO_PLAN } from '../../duties/controller.ts';
+import { copyPlaces, freeStorage, obstacle } from './replica-placement.ts';
+import { firstData } from './data-source.ts';
+import type { FirstData } from './data-source.ts';
+import { newRecord } from './new-record.ts';
+
+type Claim = Stored<'PersistentVolumeClaim'>;
+
+/** Machines and disks change without a word to this claim. */
+const LOOK_AGAIN_MS = 60_000;
+
+/** Whether the claim waits for a replicated volume. */
+export function isOpenClaim(view: Pick<ObjectView, 'get'>, claim: Claim): boolean {
+  const isOpen = claim.status?.phase !== 'Bound' && (claim.spec?.volumeName ?? '') === '';
+  const storageClass = view.get('StorageClass', '', storageClassOf(claim));
+  return isOpen && !isEnding(claim) && storageClass?.provisioner === REPLICATED_PROVISIONER;
+}
+
+export function provide(
+  view: ObjectView,
+  records: StoreView,
+  claim: Claim,
+  { nowMs, random }: Moment,
+): Plan {
+  if (!isOpenClaim(view, claim)) return NO_PLAN;
+  const refusal = replicatedRefusal(claim);
+  if (refusal !== undefined) return refuse(claim, refusal);
+  const name = localVolumeName(claim);
+  const node = claim.metadata?.annotations?.[SELECTED_NODE];
+  if (node === undefined || view.get('PersistentVolume', '', name) !== undefined) return NO_PLAN;
+  const data = firstData(view, records, claim);
+  if (typeof data === 'string') return refuse(claim, data);
+  const sizeBytes = storageBytes(claim.spec?.resources?.requests);
+  const chosen = placesFor(view, records, node, sizeBytes, data);
+  if (typeof chosen === 'string') return refuse(claim, chosen);
+  const also = newRecord(view, records, { name, sizeBytes, nodes: chosen, data }, random);
+  if (typeof also === 'string') return refuse(claim, also);
+  const policy = view.get('StorageClass', '', storageClassOf(claim))?.reclaimPolicy ?? 'Delete';
+  const prepared = prepareCreate(
+    'PersistentVolume',
+    volumeFor(claim, chosen, policy, data === undefined ? chosen : [chosen[0]]),
+    {
+      nowMs,
+      uid: randomUuid(random),
+    },
+  );
+  if (!prepared.ok) return refuse(claim, prepared.message);
+  const status = volumeStatus(prepared.object, 'Available', nowMs);
+  return {
+    writes: [{ type: 'create', kind: 'PersistentVolume', object: { ...prepared.object, status } }],
+    also,
+    notes: [
+      {
+        kind: 'PersistentVolumeClaim',
+        about: claim,
+        type: 'Normal',
+        reason: 'ProvisioningSucceeded',
+        message: `Successfully provisioned volume ${name} on ${chosen.join(' and ')}`,
+      },
+    ],
+  };
+}
+
+/** The machine of the first pod, and another one. With data to begin with, the first of them has it already. */
+function placesFor(
+  view: ObjectView,
+  records: StoreView,
+  node: string,
+  sizeBytes: number,
+  data: FirstData | undefined,
+): readonly [string, string] | string {
+  const freeOn = freeStorage(view, records);
+  const whyNot = (name: string): string | undefined => {
+    const machine = view.get('Node', '', name);
+    return machine === undefined ? 'it is gone' : obstacle(machine, freeOn(machine) >= sizeBytes);
+  };
+  const why = whyNot(node);
+  if (why !== undefined) {
+    return `node ${node}, which its pod was given, can have no copy: ${why}`;
+  }
+  if (data !== undefined && !data.nodes.includes(node)) {
+    const first = data.nodes.find((name) => whyNot(name) === undefined);
+    return first === undefined
+      ? `${data.nodes.join(' and ')}, where its data is, can have no copy: ${whyNot(data.nodes[0]!)}`
+      : [first, node];
+  }
+  const { nodes, others } = copyPlaces(view, records, sizeBytes, node);
+  const [other] = nodes;
+  if (other !== undefined) return [node, other];
+  const words = others === '' ? 'there is no other machine' : others;
+  return `its data needs two machines, and only ${node} can have a copy. ${words}`;
+}
+
+const refuse = (about: Claim, message: string): Plan => ({
+  writes: [],
+  notes: [
+    {
+      kind: 'PersistentVolumeClaim',
+      about,
+      type: 'Warning',
+      reason: 'ProvisioningFailed',
+      message,
+    },
+  ],
+  requeueAfterMs: LOOK_AGAIN_MS,
+});
+
+const volumeFor = (
+  claim: Claim,
+  nodes: readonly string[],
+  reclaimPolicy: string,
+  current: readonly string[],
+): PersistentVolume => ({
+  apiVersion: 'v1',
+  kind: 'PersistentVolume',
+  metadata: {
+    name: localVolumeName(claim),
+    annotations: {
+      [PROVISIONED_BY]: REPLICATED_PROVISIONER,
+      [COPIES_ON_KEY]: nodes.join(),
+    },
+    finalizers: [VOLUME_PROTECTION, COPIES_FINALIZER],
+  },
+  spec: {
+    capacity: { storage: claim.spec?.resources?.requests?.['storage'] ?? '0' },
+    accessModes: [...(claim.spec?.accessModes ?? [])],
+    persistentVolumeReclaimPolicy: reclaimPolicy,
+    storageClassName: storageClassOf(claim),
+    volumeMode: 'Filesystem',
+    local: { path: replicatedPath(localVolumeName(claim)) },
+    claimRef: referenceTo(claim),
+    nodeAffinity: affinityTo(current),
+  },
+});

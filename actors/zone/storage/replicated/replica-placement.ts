@@ -1,0 +1,79 @@
+// Chooses the machines for the copies of a replicated volume, and says what stands in the way of others. Pure.
+
+import type { StoreView } from '../../../../consensus/index.ts';
+import { isNodeSchedulable } from '../../../kinds/core/node-status.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
+import { localCapacityBytes, promisedStorage } from '../../../objects/storage/local-storage.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import { COPIES_MISSING_KEY, copiesAddress } from '../../../objects/storage/replicated-volumes.ts';
+import { allCopies } from '../../../objects/storage/volume-replicas.ts';
+
+/** The label of machines that fail together, such as those of one rack or building. */
+const FAILURE_DOMAIN = 'topology.kubernetes.io/zone';
+/** A message names at most this many machines. */
+const TOLD_LIMIT = 5;
+
+export interface CopyPlaces {
+  /** Those that can have a copy, the best first. */
+  readonly nodes: readonly string[];
+  /** Why others cannot; empty when there are no others. */
+  readonly others: string;
+}
+
+/**
+ * What is left for copies on a node. Snapshots take room without an object that says so: their first copy shares that of
+ * its volume, and the second has room of its own.
+ */
+export function freeStorage(
+  view: Pick<ObjectView, 'get' | 'list'>,
+  records: StoreView,
+): (node: Stored<'Node'>) => number {
+  const promised = promisedStorage(view);
+  for (const [name, { copies }] of allCopies(records)) {
+    const second = copies.copies.at(-1)!.node;
+    if (view.get('PersistentVolume', '', name) !== undefined) continue;
+    promised.set(second, (promised.get(second) ?? 0) + copies.sizeBytes);
+  }
+  return (node) => (localCapacityBytes(node) ?? 0) - (promised.get(node.metadata?.name ?? '') ?? 0);
+}
+
+/** `besides` has the first copy already, or gets it. */
+export function copyPlaces(
+  view: Pick<ObjectView, 'get' | 'list'>,
+  records: StoreView,
+  sizeBytes: number,
+  besides: string,
+): CopyPlaces {
+  const freeOn = freeStorage(view, records);
+  const domainOf = (node: Stored<'Node'> | undefined): string | undefined =>
+    node?.metadata?.labels?.[FAILURE_DOMAIN];
+  const first = domainOf(view.get('Node', '', besides));
+  const offers: { readonly name: string; readonly isApart: boolean; readonly leftBytes: number }[] =
+    [];
+  const reasons: string[] = [];
+  for (const node of view.list('Node')) {
+    const name = node.metadata?.name ?? '';
+    if (name === besides) continue;
+    const leftBytes = freeOn(node);
+    const why = obstacle(node, leftBytes >= sizeBytes);
+    if (why === undefined) offers.push({ name, isApart: domainOf(node) !== first, leftBytes });
+    else reasons.push(`${name}: ${why}`);
+  }
+  offers.sort((a, b) => Number(b.isApart) - Number(a.isApart) || b.leftBytes - a.leftBytes);
+  const more = reasons.length > TOLD_LIMIT ? [`and ${reasons.length - TOLD_LIMIT} more`] : [];
+  return {
+    nodes: offers.map(({ name }) => name),
+    others: [...reasons.slice(0, TOLD_LIMIT), ...more].join('; '),
+  };
+}
+
+/** Why a node can have no new copy; undefined when it can. */
+export function obstacle(node: Stored<'Node'>, hasRoom: boolean): string | undefined {
+  if (!isNodeSchedulable(node)) return 'it is not ready, or cordoned';
+  if (copiesAddress(node) === undefined) {
+    return (
+      node.metadata?.annotations?.[COPIES_MISSING_KEY] ?? 'it does not say that it can keep copies'
+    );
+  }
+  return hasRoom ? undefined : 'it has not enough free storage';
+}

@@ -1,0 +1,89 @@
+// Keeps snapshots of replicated volumes: each is a volume that no pod uses, and begins with the data of another one. Pure.
+
+import type { StoreView } from '../../../../consensus/index.ts';
+import type { KubernetesObject } from '../../../kinds/kinds.ts';
+import { timestamp } from '../../../kinds/meta/meta.ts';
+import { isEnding } from '../../../objects/finalizers.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import {
+  copiesKey,
+  readCopies,
+  SNAPSHOT_PREFIX,
+  unchangedCopies,
+} from '../../../objects/storage/volume-replicas.ts';
+import type { Moment, Plan } from '../../duties/controller.ts';
+import { NO_PLAN } from '../../duties/controller.ts';
+import { CONTENT } from '../snapshots/snapshot-kinds.ts';
+import type { SnapshotContent } from '../snapshots/snapshot-kinds.ts';
+import { copyPlaces } from './replica-placement.ts';
+import { dataOf, isBeingCopied } from './data-source.ts';
+import { recording, replaceLost } from './replica-replacement.ts';
+import { newRecord } from './new-record.ts';
+
+/** Machines and disks change without a word to the snapshot. */
+const LOOK_AGAIN_MS = 60_000;
+
+export function keepSnapshot(
+  view: ObjectView,
+  records: StoreView,
+  content: SnapshotContent,
+  moment: Moment,
+): Plan {
+  const name = content.status?.snapshotHandle ?? `${SNAPSHOT_PREFIX}${content.metadata?.uid}`;
+  const read = readCopies(records, name);
+  if (isEnding(content)) {
+    // Each change of a record leads here again.
+    if (isBeingCopied(records, name)) return NO_PLAN;
+    const object: KubernetesObject = {
+      ...content,
+      metadata: { ...content.metadata, finalizers: [] },
+    };
+    const also = read && {
+      compare: [unchangedCopies(name, read)],
+      success: [{ type: 'delete', key: copiesKey(name) } as const],
+    };
+    return { writes: [{ type: 'delete', kind: CONTENT, object }], also };
+  }
+  if (content.status?.readyToUse === true) {
+    if (read === undefined) return NO_PLAN;
+    const { copies, requeueAfterMs } = replaceLost(view, records, read.copies, moment);
+    return { writes: [], also: recording(name, read, copies), requeueAfterMs };
+  }
+  if (read === undefined) return begin(view, records, content, name, moment);
+  // A machine copies it now.
+  if (read.copies.source !== undefined) return NO_PLAN;
+  return say(content, {
+    snapshotHandle: name,
+    creationTime: moment.nowMs * 1e6,
+    restoreSize: read.copies.sizeBytes,
+    readyToUse: true,
+  });
+}
+
+const say = (content: SnapshotContent, status: NonNullable<SnapshotContent['status']>): Plan => ({
+  writes: [{ type: 'update', kind: CONTENT, object: { ...content, status } as KubernetesObject }],
+});
+
+function begin(
+  view: ObjectView,
+  records: StoreView,
+  content: SnapshotContent,
+  name: string,
+  { nowMs, random }: Moment,
+): Plan {
+  const data = dataOf(view, records, content.spec.source.volumeHandle ?? '');
+  const refuse = (message: string): Plan => ({
+    ...(content.status?.error?.message === message
+      ? NO_PLAN
+      : say(content, { readyToUse: false, error: { message, time: timestamp(nowMs) } })),
+    requeueAfterMs: LOOK_AGAIN_MS,
+  });
+  if (typeof data === 'string') return refuse(data);
+  const { sizeBytes, nodes } = data;
+  const first = nodes[0]!;
+  const places = copyPlaces(view, records, sizeBytes, first);
+  const [other] = places.nodes;
+  if (other === undefined) return refuse(`a snapshot needs two machines. ${places.others}`);
+  const also = newRecord(view, records, { name, sizeBytes, nodes: [first, other], data }, random);
+  return typeof also === 'string' ? refuse(also) : { writes: [], also };
+}

@@ -1,0 +1,145 @@
+// Decides what happens to a replicated volume: it gets a third machine after a loss that lasts, and goes with its claim. Pure.
+
+import type { StoreView } from '../../../../consensus/index.ts';
+import { findCondition, withCondition } from '../../../kinds/meta/conditions.ts';
+import { isNodeReady } from '../../../kinds/core/node-status.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
+import { timestamp } from '../../../kinds/meta/meta.ts';
+import { sameValue } from '../../../kinds/rules/field-rules.ts';
+import { deletionOf, finalizersOf, isEnding } from '../../../objects/finalizers.ts';
+import type { ObjectView, ObjectWrite } from '../../../objects/objects.ts';
+import {
+  affinityTo,
+  COPIES_FINALIZER,
+  COPIES_ON_KEY,
+  REPLICATED,
+} from '../../../objects/storage/replicated-volumes.ts';
+import {
+  copiesKey,
+  readCopies,
+  unchangedCopies,
+} from '../../../objects/storage/volume-replicas.ts';
+import type { ReadCopies, VolumeCopies } from '../../../objects/storage/volume-replicas.ts';
+import { isBoundTo, VOLUME_PROTECTION } from '../../../objects/storage/volume-claims.ts';
+import type { Moment, Note, Plan } from '../../duties/controller.ts';
+import { NO_PLAN } from '../../duties/controller.ts';
+import { isBeingCopied } from './data-source.ts';
+import { grow } from './expansion.ts';
+import { recording, replaceLost } from './replica-replacement.ts';
+
+type Claim = Stored<'PersistentVolumeClaim'>;
+type StorageVolume = Stored<'PersistentVolume'>;
+
+/** A machine copies a volume at one moment, as soon as it is there. */
+const COPYING_MS = 2_000;
+
+export function keepVolume(
+  view: ObjectView,
+  records: StoreView,
+  volume: StorageVolume,
+  moment: Moment,
+): Plan {
+  const { name = '' } = volume.metadata ?? {};
+  const read = readCopies(records, name);
+  const ref = volume.spec?.claimRef;
+  const found = view.get('PersistentVolumeClaim', ref?.namespace ?? '', ref?.name ?? '');
+  const claim = found !== undefined && isBoundTo(volume, found) ? found : undefined;
+  const keepsData = volume.spec?.persistentVolumeReclaimPolicy !== 'Delete';
+  const isToGo = isEnding(volume) || (!keepsData && ref !== undefined);
+  if (claim === undefined && isToGo) {
+    return !keepsData && isBeingCopied(records, name)
+      ? { ...NO_PLAN, requeueAfterMs: COPYING_MS }
+      : letGo(volume, keepsData ? undefined : read, moment);
+  }
+  if (read === undefined) return NO_PLAN;
+  const { copies: placed, requeueAfterMs } = replaceLost(view, records, read.copies, moment);
+  const before = { copies: placed, volume };
+  const grown = claim === undefined ? undefined : grow(view, { ...before, claim }, moment.nowMs);
+  const { copies } = grown ?? before;
+  const told = tell(view, { volume, claim }, grown ?? { ...before, claim }, moment.nowMs);
+  const notes = [...(grown?.notes ?? []), ...(told.notes ?? [])];
+  return { ...told, notes, also: recording(name, read, copies), requeueAfterMs };
+}
+
+/** The machines take their copies away once the record is gone. */
+function letGo(volume: StorageVolume, read: ReadCopies | undefined, { nowMs }: Moment): Plan {
+  if (!finalizersOf(volume).includes(COPIES_FINALIZER)) return NO_PLAN;
+  const finalizers = finalizersOf(volume).filter(
+    (one) => one !== COPIES_FINALIZER && one !== VOLUME_PROTECTION,
+  );
+  const object = { ...volume, metadata: { ...volume.metadata, finalizers } };
+  const name = volume.metadata?.name ?? '';
+  return {
+    writes: [deletionOf('PersistentVolume', object, nowMs)],
+    also:
+      read === undefined
+        ? undefined
+        : {
+            compare: [unchangedCopies(name, read)],
+            success: [{ type: 'delete', key: copiesKey(name) }],
+          },
+  };
+}
+
+interface Told {
+  readonly volume: StorageVolume;
+  readonly claim: Claim | undefined;
+}
+
+/** Volume and claim say where the data is. Pods go there. */
+function tell(
+  view: ObjectView,
+  before: Told,
+  { volume, claim, copies }: Told & { readonly copies: VolumeCopies },
+  nowMs: number,
+): Plan {
+  const nodes = copies.copies.map(({ node }) => node);
+  const annotations = { ...volume.metadata?.annotations, [COPIES_ON_KEY]: nodes.join() };
+  const nodeAffinity = affinityTo(copies.current);
+  const next: StorageVolume = {
+    ...volume,
+    metadata: { ...volume.metadata, annotations },
+    spec: { ...volume.spec, nodeAffinity },
+  };
+  const writes: ObjectWrite[] = sameValue(next, before.volume)
+    ? []
+    : [{ type: 'update', kind: 'PersistentVolume', object: next }];
+  const said = claim?.status?.phase === 'Bound' ? sayWhere(view, claim, copies, nowMs) : undefined;
+  const object = said?.claim ?? claim;
+  if (object !== undefined && object !== before.claim) {
+    writes.push({ type: 'update', kind: 'PersistentVolumeClaim', object });
+  }
+  return { writes, notes: said === undefined ? [] : [said.note] };
+}
+
+/** Undefined if the claim says so already. */
+function sayWhere(
+  view: ObjectView,
+  claim: Claim,
+  copies: VolumeCopies,
+  nowMs: number,
+): { readonly claim: Claim; readonly note: Note } | undefined {
+  const condition = conditionOf(view, copies);
+  const before = findCondition(claim.status?.conditions, REPLICATED);
+  if (before?.status === condition.status && before.message === condition.message) return undefined;
+  const conditions = [...withCondition(claim.status?.conditions, condition, timestamp(nowMs))];
+  const { status, reason, message } = condition;
+  const type = status === 'True' ? 'Normal' : 'Warning';
+  return {
+    claim: { ...claim, status: { ...claim.status, conditions } },
+    note: { kind: 'PersistentVolumeClaim', about: claim, type, reason, message },
+  };
+}
+
+function conditionOf(view: ObjectView, { copies, current }: VolumeCopies) {
+  const behind = copies.find(({ node }) => !current.includes(node))?.node;
+  if (behind === undefined) {
+    const message = `the data is on ${current.join(' and ')}`;
+    return { type: REPLICATED, status: 'True', reason: 'TwoCopies', message };
+  }
+  const machine = view.get('Node', '', behind);
+  const isHere = machine !== undefined && isNodeReady(machine);
+  const why = isHere ? `${behind} catches up` : `${behind} is lost`;
+  const message = `all data is on ${current.join()} alone: ${why}`;
+  return { type: REPLICATED, status: 'False', reason: 'OneCopy', message };
+}

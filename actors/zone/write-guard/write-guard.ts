@@ -1,0 +1,145 @@
+// Checks at the leader whether a peer may write a transaction, for the user or duty that it names.
+//
+//   transaction --> read: objects, records, from which state (proposal-reading.ts)
+//               --> may he who it is for?     user: RBAC    duty: its holder    leader: this peer    authority: a holder
+//               --> may he write each of it?  objects here, records by the rule of the room that they belong to
+
+import type { Proposal, ProposalJudge, StoreView } from '../../../consensus/index.ts';
+import { SkeinError } from '../../../runtime/index.ts';
+import {
+  admissionRevision,
+  isConfiguring,
+  isUnderAdmission,
+} from '../../objects/store/admission-record.ts';
+import { parseBehalf } from '../../objects/store/write-origin.ts';
+import type { Behalf, Deed } from '../../objects/store/write-origin.ts';
+import type { Requester } from '../../kinds/kind-definition.ts';
+import type { ObjectView } from '../../objects/objects.ts';
+import type {
+  ProposedObject,
+  ProposedWrites,
+  RecordRule,
+} from '../../objects/store/proposed-writes.ts';
+import { parseStoreKey } from '../../objects/store/object-keys.ts';
+import { refuseDuty, refuseOfDuty } from './duty-writes.ts';
+import type { RightsOfDuties } from './duty-writes.ts';
+import { refuseOwn } from './own-writes.ts';
+import { readProposal } from './proposal-reading.ts';
+
+/** What users may write, by the same rules that every peer's API applies. */
+export interface UserJudge {
+  /** Returns why the user may not make this request at all. */
+  readonly refuseDeed: (user: Requester, deed: Deed) => string | undefined;
+  /** Returns why the write does not match the request. */
+  readonly refuseWrite: (user: Requester, deed: Deed, write: ProposedObject) => string | undefined;
+}
+
+export interface JudgeOptions {
+  readonly store: StoreView;
+  readonly view: ObjectView;
+  readonly users: UserJudge;
+  readonly duties: RightsOfDuties;
+  /** The name of a member and its Node; undefined for other peers. */
+  readonly nodeOf: (peer: string) => string | undefined;
+  /** Whether this peer has the cluster's authority, according to the log. */
+  readonly holdsAuthority: (peer: string) => boolean;
+  /** The rules for keys without objects. */
+  readonly records: readonly RecordRule[];
+  readonly refused: (proposal: Proposal, why: string) => void;
+}
+
+/** Pure, apart from `refused`, which is called for each refusal. */
+export function createProposalJudge(options: JudgeOptions): ProposalJudge {
+  return (proposal) => {
+    const { onBehalfOf, isOwn } = proposal;
+    const behalf = onBehalfOf === undefined ? undefined : parseBehalf(onBehalfOf);
+    // Nobody can check the leader's own writes. If it was replaced meanwhile, they are left to its successor.
+    if (behalf?.type === 'leader') return isOwn ? undefined : overtaken();
+    const why =
+      onBehalfOf !== undefined && behalf === undefined
+        ? 'it is written in a name that the leader does not know: update all peers of the zone'
+        : refusalOf(options, proposal, behalf);
+    if (why === undefined) return overtakes(options, proposal) ? outpaced() : undefined;
+    options.refused(proposal, why);
+    return new SkeinError('forbidden', why, { reason: 'judged' });
+  };
+}
+
+const overtaken = (): SkeinError =>
+  new SkeinError('conflict', 'this peer does not lead the zone any more', { reason: 'judged' });
+
+/** Whether the writer does not know yet that there are webhooks or policies. */
+const overtakes = ({ store }: JudgeOptions, { transaction }: Proposal): boolean =>
+  admissionRevision(store) > 0 &&
+  !isUnderAdmission(transaction.compare) &&
+  transaction.success.some(({ type, key }) => {
+    const kind = parseStoreKey(key)?.kind;
+    return type !== 'range' && kind !== undefined && !isConfiguring(kind);
+  });
+
+const outpaced = (): SkeinError =>
+  new SkeinError('conflict', 'webhooks or policies are newer than this write: decide it again', {
+    reason: 'judged',
+  });
+
+function refusalOf(
+  options: JudgeOptions,
+  proposal: Proposal,
+  behalf: Behalf | undefined,
+): string | undefined {
+  const { peer, transaction } = proposal;
+  const reading = readProposal(transaction, options.store, options.view);
+  if (reading.type === 'futile') return undefined;
+  if (reading.type === 'odd') return reading.why;
+  const node = options.nodeOf(peer);
+  if (node === undefined) return `peer ${peer} is no member of this zone`;
+  const refusal = refuseBehalf(options, proposal, behalf);
+  if (refusal !== undefined) return refusal;
+  const { objects, records } = reading;
+  const among: ProposedWrites = { peer, node, behalf, objects, records, view: options.view };
+  for (const object of objects) {
+    const why = refuseObject(options, node, behalf, object);
+    if (why !== undefined) return why;
+  }
+  for (const record of records) {
+    const rule = options.records.find(({ prefix }) => record.key.startsWith(prefix));
+    const why = rule === undefined ? 'nobody writes it' : rule.refuse(record, among);
+    if (why !== undefined) return `${record.key} may not be written: ${why}`;
+  }
+  return undefined;
+}
+
+function refuseBehalf(
+  { store, users, duties, holdsAuthority }: JudgeOptions,
+  { peer, transaction }: Proposal,
+  behalf: Behalf | undefined,
+): string | undefined {
+  switch (behalf?.type) {
+    case 'user':
+      return users.refuseDeed(behalf.user, behalf.deed);
+    case 'duty':
+      return refuseDuty(duties, store, peer, behalf.duty, transaction);
+    case 'authority':
+      return holdsAuthority(peer) ? undefined : 'this peer does not hold the authority';
+    default:
+      return undefined;
+  }
+}
+
+function refuseObject(
+  { users, duties, view, store }: JudgeOptions,
+  node: string,
+  behalf: Behalf | undefined,
+  object: ProposedObject,
+): string | undefined {
+  switch (behalf?.type) {
+    case 'user':
+      return users.refuseWrite(behalf.user, behalf.deed, object);
+    case 'duty':
+      return refuseOfDuty(duties, behalf.duty, object, store);
+    case undefined:
+      return refuseOwn(node, object, view);
+    default:
+      return `holders of the authority write no objects, ${object.key.kind} neither`;
+  }
+}

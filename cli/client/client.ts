@@ -1,0 +1,286 @@
+// The HTTPS client for peers: requests, streams and watches; it tries the next peer when one cannot be reached.
+
+import type { IncomingMessage } from 'node:http';
+import { Agent, request as httpsRequest } from 'node:https';
+import { trusting } from '../../runtime/index.ts';
+import { CommandFailure, EXIT, unreachablePeer } from '../shell/failure.ts';
+import type { PeerAccess } from '../kubeconfig/kubeconfig.ts';
+
+/** A machine that says nothing in this time is away. A peer that does not complete the handshake is skipped. */
+const CONNECT_MS = 3_000;
+/** The time limit for answers; slower commands set their own. */
+const ANSWER_MS = 30_000;
+/** The largest answer that is read into memory. */
+const ANSWER_LIMIT_BYTES = 256 * 1024 * 1024;
+
+export type Json = Readonly<Record<string, unknown>>;
+
+export interface Request {
+  readonly method?: string;
+  /** The path with its query. */
+  readonly path: string;
+  readonly body?: unknown;
+  readonly contentType?: string;
+  readonly accept?: string;
+  readonly timeoutMs?: number;
+}
+
+export interface Client {
+  /** Returns the JSON answer. Throws a CommandFailure: the API's error, or unreachable. */
+  readonly json: <T = Json>(request: Request) => Promise<T>;
+  /** Returns the answer as a stream, which ends when `signal` aborts. */
+  readonly stream: (request: Request, signal?: AbortSignal) => Promise<IncomingMessage>;
+  /** Returns the answer whatever its status, for those who pass it on. Throws only when no peer answers. */
+  readonly answer: (request: Request, signal?: AbortSignal) => Promise<IncomingMessage>;
+  /** The peer that answered last, or that is asked first. */
+  readonly peer: () => PeerAccess;
+  readonly close: () => void;
+}
+
+export interface ClientOptions {
+  readonly peers: readonly PeerAccess[];
+  /** Whether other peers may be tried when the first cannot be reached. */
+  readonly mayMoveOn: boolean;
+  /** Prints sentences to standard error, such as the server's warnings or a change of peer. */
+  readonly note: (sentence: string) => void;
+}
+
+/** The TLS options, for requests and for WebSockets. */
+export const tlsOf = (peer: PeerAccess): Record<string, unknown> => ({
+  ...trusting(peer.authority),
+  ...(peer.certificate === undefined ? {} : { cert: peer.certificate }),
+  ...(peer.key === undefined ? {} : { key: peer.key }),
+  ...(peer.serverName === undefined ? {} : { servername: peer.serverName }),
+  rejectUnauthorized: !peer.skipVerification,
+});
+
+/** A failure before any HTTP answer. `mayBeDone` is false when the request surely did not arrive. */
+class ConnectionFailure extends Error {
+  readonly mayBeDone: boolean;
+  constructor(message: string, mayBeDone: boolean, cause?: unknown) {
+    super(message, { cause });
+    this.mayBeDone = mayBeDone;
+  }
+}
+
+const CERTIFICATE_CODES = /CERT|SELF_SIGNED|UNABLE_TO_VERIFY|ALTNAME/;
+
+function reasonOf(error: NodeJS.ErrnoException, peer: PeerAccess): string {
+  const { code = '', message } = error;
+  if (code === 'ECONNREFUSED') return 'nothing listens there (connection refused)';
+  if (code === 'ENOTFOUND') return 'its name cannot be resolved';
+  if (code === 'EHOSTUNREACH' || code === 'ENETUNREACH') return 'there is no route to it';
+  if (CERTIFICATE_CODES.test(code)) {
+    return (
+      `its certificate is not trusted (${message}); the kubeconfig may belong to another cluster, ` +
+      `or the certificate does not name ${new URL(peer.server).hostname}`
+    );
+  }
+  return message === '' ? code : message;
+}
+
+/** `hasNext`: another peer is asked if this one is slow. */
+function send(
+  agent: Agent,
+  peer: PeerAccess,
+  request: Request,
+  hasNext: boolean,
+  signal?: AbortSignal,
+): Promise<IncomingMessage> {
+  const body = request.body === undefined ? undefined : Buffer.from(JSON.stringify(request.body));
+  return new Promise((resolve, reject) => {
+    let connected = false;
+    const fail = (message: string, cause?: unknown): void => {
+      clearTimeout(timer);
+      outgoing.destroy();
+      reject(new ConnectionFailure(message, connected, cause));
+    };
+    const outgoing = httpsRequest(new URL(request.path, peer.server), {
+      agent,
+      method: request.method ?? 'GET',
+      headers: {
+        accept: request.accept ?? 'application/json',
+        'user-agent': 'skein',
+        ...(peer.token === undefined ? {} : { authorization: `Bearer ${peer.token}` }),
+        ...(body === undefined
+          ? {}
+          : {
+              'content-type': request.contentType ?? 'application/json',
+              'content-length': String(body.length),
+            }),
+      },
+    });
+    // Not as an option of the request: that gives the connection an error, for which nobody listens once all is read.
+    const end = (): void => void outgoing.destroy();
+    signal?.addEventListener('abort', end, { once: true });
+    outgoing.on('close', () => signal?.removeEventListener('abort', end));
+    if (signal?.aborted === true) end();
+    let timer: NodeJS.Timeout | undefined;
+    const allow = (limitMs: number, before = ''): void => {
+      clearTimeout(timer);
+      timer = setTimeout(() => fail(`${before}no answer within ${limitMs / 1_000} s`), limitMs);
+    };
+    const onConnected = (): void => {
+      connected = true;
+      allow(request.timeoutMs ?? ANSWER_MS, 'connected, but ');
+    };
+    allow(CONNECT_MS);
+    outgoing.on('socket', (socket) => {
+      if (outgoing.reusedSocket) return onConnected();
+      // The machine is there, and its peer is busy.
+      if (!hasNext) socket.once('connect', () => allow(ANSWER_MS));
+      socket.once('secureConnect', onConnected);
+    });
+    outgoing.on('error', (error) => fail(reasonOf(error, peer), error));
+    outgoing.on('response', (response) => {
+      clearTimeout(timer);
+      resolve(response);
+    });
+    outgoing.end(body);
+  });
+}
+
+async function readText(response: IncomingMessage): Promise<string> {
+  const chunks: Buffer[] = [];
+  let length = 0;
+  for await (const chunk of response as AsyncIterable<Buffer>) {
+    length += chunk.length;
+    if (length > ANSWER_LIMIT_BYTES)
+      throw new Error(`the answer exceeds ${ANSWER_LIMIT_BYTES} bytes`);
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks).toString('utf8');
+}
+
+/** The texts of Warning headers (RFC 7234, section 5.5). */
+export function warningsOf(header: string | undefined): readonly string[] {
+  const found = [...(header ?? '').matchAll(/\d{3} \S+ "((?:[^"\\]|\\.)*)"/g)];
+  return found.map(([, text = '']) => text.replaceAll(/\\(.)/g, '$1'));
+}
+
+/** Turns the API's error into a failure: the message of its Status, and the disruption budget that it names. */
+function refusal(code: number, text: string, peer: PeerAccess): CommandFailure {
+  let status: Json = {};
+  try {
+    status = JSON.parse(text) as Json;
+  } catch {
+    // The answer is empty or comes from a proxy, so only the code is known.
+  }
+  const { reason = '', details } = status as {
+    reason?: string;
+    details?: { causes?: readonly { reason?: string; message?: string; field?: string }[] };
+  };
+  const budget = details?.causes?.find((cause) => cause.reason === 'DisruptionBudget');
+  const message = [status['message'], budget?.message].filter(Boolean).join(' ');
+  const fields = details?.causes?.flatMap(({ field }) => field ?? []) ?? [];
+  const known = { code, reason, ...(fields.length > 0 && { fields }) };
+  if (code === 401) {
+    return new CommandFailure(
+      EXIT.refused,
+      `${peer.server} does not know who you are (${message || 'Unauthorized'}). ` +
+        'Use the kubeconfig that a peer of this cluster wrote: --kubeconfig FILE.',
+      known,
+    );
+  }
+  return new CommandFailure(
+    EXIT.refused,
+    message === '' ? `${peer.server} answered ${code}${reason && ` ${reason}`}.` : message,
+    known,
+  );
+}
+
+/** Connects only when needed, and keeps connections for later requests until `close`. */
+export function createClient(options: ClientOptions): Client {
+  const agents = new Map<PeerAccess, Agent>();
+  let order = [...options.peers];
+  const agentOf = (peer: PeerAccess): Agent => {
+    const agent = agents.get(peer) ?? new Agent({ keepAlive: true, ...tlsOf(peer) });
+    agents.set(peer, agent);
+    return agent;
+  };
+
+  /** A request that may already have been carried out is repeated only if that is harmless. */
+  const mayRepeat = (request: Request, failure: ConnectionFailure): boolean =>
+    !failure.mayBeDone || (request.method ?? 'GET') === 'GET';
+
+  const ask = async (request: Request, signal?: AbortSignal): Promise<IncomingMessage> => {
+    const troubles: string[] = [];
+    const inTurn = order;
+    for (const peer of inTurn) {
+      const hasNext = options.mayMoveOn && peer !== inTurn.at(-1);
+      try {
+        const response = await send(agentOf(peer), peer, request, hasNext, signal);
+        order = [peer, ...order.filter((other) => other !== peer)];
+        return response;
+      } catch (error) {
+        if (!(error instanceof ConnectionFailure)) throw error;
+        if (signal?.aborted === true) throw unreachablePeer('interrupted', error);
+        const trouble = `${peer.name} (${peer.server}): ${error.message}`;
+        troubles.push(trouble);
+        if (!mayRepeat(request, error)) {
+          throw unreachablePeer(
+            `Lost ${trouble}. The request may have been carried out: look before you repeat it.`,
+            error,
+          );
+        }
+        if (!hasNext) break;
+        options.note(`Cannot reach ${trouble}; asking the next peer.`);
+      }
+    }
+    throw unreachablePeer(
+      troubles.length === 1
+        ? `Cannot reach ${troubles[0]}. Is the peer running? Name another with --peer URL.`
+        : `No peer can be reached:\n${troubles.map((line) => `  ${line}`).join('\n')}`,
+    );
+  };
+
+  /** A peer may name another one that can answer. It knows that one by its membership, so its word is enough. */
+  const askThere = async (
+    request: Request,
+    location: string,
+    signal?: AbortSignal,
+  ): Promise<IncomingMessage> => {
+    const server = new URL(location).origin;
+    const peer = { ...order[0]!, name: server, server };
+    try {
+      return await send(agentOf(peer), peer, request, false, signal);
+    } catch (error) {
+      if (!(error instanceof ConnectionFailure)) throw error;
+      const words = `${order[0]!.server} said to ask ${server}, which cannot be reached from here`;
+      throw unreachablePeer(`${words}: ${error.message}.`, error);
+    }
+  };
+
+  const answer = async (request: Request, signal?: AbortSignal): Promise<IncomingMessage> => {
+    const first = await ask(request, signal);
+    const { location } = first.headers;
+    if (first.statusCode !== 307 || location === undefined) return first;
+    first.resume();
+    return askThere(request, location, signal);
+  };
+
+  const open = async (request: Request, signal?: AbortSignal): Promise<IncomingMessage> => {
+    const response = await answer(request, signal);
+    const header = response.headers['warning'];
+    for (const words of warningsOf(header)) options.note(`Warning: ${words}`);
+    const code = response.statusCode ?? 0;
+    if (code >= 200 && code < 300) return response;
+    throw refusal(code, await readText(response), order[0]!);
+  };
+
+  return {
+    json: async <T>(request: Request) => {
+      const response = await open(request);
+      const text = await readText(response).catch((error: unknown) => {
+        throw unreachablePeer(`The answer of ${order[0]!.server} broke off.`, error);
+      });
+      return JSON.parse(text) as T;
+    },
+    stream: open,
+    answer,
+    peer: () => order[0]!,
+    close: () => {
+      for (const agent of agents.values()) agent.destroy();
+    },
+  };
+}

@@ -1,0 +1,196 @@
+// The server of `skein dashboard`: a door on loopback through which one browser asks peers as the kubeconfig's user.
+//
+//   link with a word --the page gives it back once--> token --in each request--> the first peer that answers
+//
+// Browsers open six connections at most to a server without TLS, and a page has more watches than that. So what goes on
+// for long comes over WebSockets, which have no such limit.
+
+import { randomBytes, timingSafeEqual } from 'node:crypto';
+import type { IncomingMessage, Server, ServerResponse } from 'node:http';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import type { Duplex } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { WebSocketServer } from 'ws';
+import type { WebSocket } from 'ws';
+import type { Client, Request } from '../client/client.ts';
+import { asFailure, refused } from '../shell/failure.ts';
+
+const HOST = '127.0.0.1';
+const ROOT = '/ui/';
+/** The files of the page. `/ui/../api` is not among them: it is a path of the API, for which one needs the token. */
+const FILE = /^\/ui\/(?:\w+\.\w+)?$/;
+const WORD_BYTES = 24;
+const BODY_LIMIT_BYTES = 1024 * 1024;
+/** How long a peer may take to begin its answer: the doctor asks all machines first. */
+const ANSWER_MS = 60_000;
+/** The close code of a stream that a peer refused is this and its HTTP status. */
+const REFUSED_BASE = 4_000;
+const BROKEN = 1_011;
+
+/** Names of subprotocols: the one that both speak, and the one that carries the token. */
+const SPOKEN = 'skein.lines';
+const TOKEN_PREFIX = 'skein.token.';
+
+/** What a page needs of an answer. */
+const PASSED_HEADERS = [
+  'cache-control',
+  'content-security-policy',
+  'content-type',
+  'cross-origin-opener-policy',
+  'cross-origin-resource-policy',
+  'referrer-policy',
+  'warning',
+  'x-content-type-options',
+];
+
+export interface LocalDoor {
+  /** An address that opens the dashboard once. */
+  readonly link: () => string;
+  readonly close: () => Promise<void>;
+}
+
+const newWord = (): string => randomBytes(WORD_BYTES).toString('base64url');
+
+function isSame(given: string, known: string): boolean {
+  const [one, other] = [Buffer.from(given), Buffer.from(known)];
+  return one.length === other.length && timingSafeEqual(one, other);
+}
+
+async function readBody(message: IncomingMessage): Promise<string> {
+  const chunks: Buffer[] = [];
+  let length = 0;
+  for await (const chunk of message as AsyncIterable<Buffer>) {
+    length += chunk.length;
+    if (length > BODY_LIMIT_BYTES) throw refused(`The body exceeds ${BODY_LIMIT_BYTES} bytes.`);
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks).toString('utf8');
+}
+
+function say(response: ServerResponse, status: number, message: string): void {
+  response.writeHead(status, { 'content-type': 'application/json', 'cache-control': 'no-store' });
+  response.end(JSON.stringify({ kind: 'Status', status: 'Failure', code: status, message }));
+}
+
+const single = (value: string | string[] | undefined): string | undefined =>
+  Array.isArray(value) ? value.join(', ') : value;
+
+async function requestOf(message: IncomingMessage): Promise<Request> {
+  const text = await readBody(message);
+  const { accept, 'content-type': contentType } = message.headers;
+  return {
+    method: message.method ?? 'GET',
+    path: message.url ?? '/',
+    timeoutMs: ANSWER_MS,
+    ...(accept !== undefined && { accept }),
+    ...(contentType !== undefined && { contentType }),
+    ...(text !== '' && { body: JSON.parse(text) as unknown }),
+  };
+}
+
+async function listen(server: Server, port: number): Promise<number> {
+  await new Promise<void>((resolve, reject) => {
+    server.once('error', (error: NodeJS.ErrnoException) => {
+      const why = error.code === 'EADDRINUSE' ? 'something else listens there' : error.message;
+      reject(refused(`Cannot listen on ${HOST}:${port}: ${why}. Leave --port out for a free one.`));
+    });
+    server.listen(port, HOST, resolve);
+  });
+  return (server.address() as AddressInfo).port;
+}
+
+/** Sends what the peer says as messages, no faster than the browser takes them. */
+async function tell(socket: WebSocket, client: Client, message: IncomingMessage): Promise<void> {
+  const ended = new AbortController();
+  socket.once('close', () => ended.abort());
+  socket.on('error', () => socket.terminate());
+  try {
+    const path = message.url ?? '/';
+    const answer = await client.answer({ path, accept: '*/*' }, ended.signal);
+    const status = answer.statusCode ?? 0;
+    if (status !== 200) {
+      answer.resume();
+      socket.close(REFUSED_BASE + status);
+      return;
+    }
+    answer.setEncoding('utf8');
+    for await (const text of answer as AsyncIterable<string>) {
+      await new Promise((sent) => socket.send(text, sent));
+    }
+    socket.close();
+  } catch {
+    // The peer is gone, or the browser: whoever is left asks again.
+    socket.close(BROKEN);
+  }
+}
+
+/** Opens the door. With port 0 the system chooses one. */
+export async function openLocalDoor(client: Client, wantedPort: number): Promise<LocalDoor> {
+  const token = newWord();
+  const words = new Set<string>();
+  const sockets = new WebSocketServer({ noServer: true, handleProtocols: () => SPOKEN });
+  const server = createServer();
+  const port = await listen(server, wantedPort);
+  /** A name of somebody else that leads here would make his page one of ours. */
+  const isMeant = ({ headers }: IncomingMessage): boolean =>
+    headers.host === `${HOST}:${port}` || headers.host === `localhost:${port}`;
+
+  const serve = async (message: IncomingMessage, response: ServerResponse): Promise<void> => {
+    if (!isMeant(message)) return say(response, 421, `the dashboard is at http://${HOST}:${port}`);
+    const { url = '/', method = 'GET' } = message;
+    if (url === '/') return void response.writeHead(307, { location: ROOT }).end();
+    if (url === `${ROOT}session` && method === 'POST') {
+      const isGood = words.delete(await readBody(message));
+      if (!isGood) return say(response, 403, 'this link was used: press Enter in the terminal');
+      response.writeHead(200, { 'content-type': 'text/plain', 'cache-control': 'no-store' });
+      return void response.end(token);
+    }
+    const isOpen = FILE.test(url) && (method === 'GET' || method === 'HEAD');
+    const given = message.headers.authorization?.replace(/^Bearer /, '') ?? '';
+    if (!isOpen && !isSame(given, token)) {
+      return say(response, 401, 'press Enter in the terminal of `skein dashboard` for a new link');
+    }
+    const gone = new AbortController();
+    response.once('close', () => gone.abort());
+    const answer = await client.answer(await requestOf(message), gone.signal);
+    const kept = PASSED_HEADERS.flatMap((name) => {
+      const value = single(answer.headers[name]);
+      return value === undefined ? [] : [[name, value] as const];
+    });
+    response.writeHead(answer.statusCode ?? 502, Object.fromEntries(kept));
+    // Either side may end first.
+    await pipeline(answer, response).catch(() => response.destroy());
+  };
+
+  server.on('request', (message, response) => {
+    serve(message, response).catch((error: unknown) => {
+      if (response.headersSent) response.destroy();
+      else say(response, 502, asFailure(error).message);
+    });
+  });
+  server.on('upgrade', (message: IncomingMessage, socket: Duplex, head: Buffer) => {
+    socket.on('error', () => socket.destroy());
+    const offers = (message.headers['sec-websocket-protocol'] ?? '').split(/, */);
+    const given = offers.find((one) => one.startsWith(TOKEN_PREFIX)) ?? '';
+    if (!isMeant(message) || !isSame(given.slice(TOKEN_PREFIX.length), token)) {
+      socket.end('HTTP/1.1 401 Unauthorized\r\nConnection: close\r\n\r\n');
+      return;
+    }
+    sockets.handleUpgrade(message, socket, head, (opened) => void tell(opened, client, message));
+  });
+
+  return {
+    link: () => {
+      const word = newWord();
+      words.add(word);
+      return `http://${HOST}:${port}${ROOT}#word=${word}`;
+    },
+    close: async () => {
+      for (const socket of sockets.clients) socket.terminate();
+      const closed = new Promise((resolve) => server.close(resolve));
+      server.closeAllConnections();
+      await closed;
+    },
+  };
+}

@@ -1,0 +1,147 @@
+// The deeds that the person may do to a workload.
+
+import type { VNode } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import type { Kept, Revision } from '../../rollout/revision.ts';
+import { presentRevision, readRevisions } from '../../rollout/revision.ts';
+import {
+  canDelete,
+  canRoll,
+  canScale,
+  deleteDeed,
+  needOf,
+  restartDeed,
+  scaleDeed,
+  undoDeed,
+  versionOf,
+} from '../actions.ts';
+import type { Workload } from '../workloads.ts';
+import { ask } from './ask.ts';
+import { may } from './cluster.ts';
+import { begin } from './actions.tsx';
+
+interface Rights {
+  readonly change: boolean;
+  readonly scale: boolean;
+  readonly delete: boolean;
+}
+
+const NONE: Rights = { change: false, scale: false, delete: false };
+
+function useRights(workload: Workload): Rights {
+  const [rights, setRights] = useState(NONE);
+  useEffect(() => {
+    let isHere = true;
+    const needs = [
+      needOf(workload, 'patch'),
+      needOf(workload, 'patch', 'scale'),
+      needOf(workload, 'delete'),
+    ];
+    Promise.all(needs.map(may)).then(
+      ([change = false, scale = false, remove = false]) => {
+        if (isHere) setRights({ change, scale, delete: remove });
+      },
+      () => undefined,
+    );
+    return () => (isHere = false);
+  }, [workload.id]);
+  return rights;
+}
+
+/** The revision before the present one; undefined where there is none. */
+async function revisionBefore({
+  kind,
+  namespace,
+  controller,
+}: Workload): Promise<Revision | undefined> {
+  const plural = kind === 'Deployment' ? 'replicasets' : 'controllerrevisions';
+  const path = `/apis/apps/v1/namespaces/${namespace}/${plural}`;
+  const { items } = await ask<{ readonly items: readonly Kept[] }>(path);
+  const revisions = readRevisions(items, controller?.metadata?.uid);
+  const now = presentRevision(controller ?? {}, revisions);
+  return revisions.findLast(({ number }) => number !== now);
+}
+
+interface Earlier {
+  /** The version that it was before. */
+  readonly version: string;
+  readonly revision: Revision | undefined;
+}
+
+/** What the last change replaced. Undefined while a change is new, since nobody knows yet which revision it became. */
+function useEarlier(workload: Workload, isAllowed: boolean): Revision | undefined {
+  const [earlier, setEarlier] = useState<Earlier | undefined>(undefined);
+  const version = isAllowed && canRoll(workload) ? versionOf(workload) : undefined;
+  useEffect(() => {
+    let isHere = true;
+    if (version !== undefined) {
+      revisionBefore(workload).then(
+        (revision) => isHere && setEarlier({ version, revision }),
+        () => undefined,
+      );
+    }
+    return () => (isHere = false);
+  }, [workload.id, version]);
+  return earlier?.version === version ? earlier?.revision : undefined;
+}
+
+function Scale({ workload }: { workload: Workload }): VNode {
+  const { wanted } = workload;
+  const [typed, setTyped] = useState<string | undefined>(undefined);
+  const text = typed ?? String(wanted);
+  const count = Number(text);
+  const isGood = /^\d{1,5}$/.test(text) && count !== wanted;
+  const scale = (event: Event): void => {
+    event.preventDefault();
+    if (!isGood) return;
+    begin(scaleDeed(workload, count));
+    setTyped(undefined);
+  };
+  return (
+    <form class="scale" onSubmit={scale}>
+      <label for="replicas">Pods</label>
+      <input
+        id="replicas"
+        type="number"
+        min="0"
+        max="99999"
+        inputMode="numeric"
+        value={text}
+        onInput={({ currentTarget }) => setTyped(currentTarget.value)}
+      />
+      <button type="submit" disabled={!isGood}>
+        Scale
+      </button>
+    </form>
+  );
+}
+
+export function DeedButtons({ workload }: { workload: Workload }): VNode | null {
+  const rights = useRights(workload);
+  const earlier = useEarlier(workload, rights.change);
+  if (!rights.change && !rights.scale && !rights.delete) return null;
+  const restart = (): void => begin(restartDeed(workload, new Date().toISOString()));
+  return (
+    <div class="deeds" role="group" aria-label="What you can do">
+      {rights.scale && canScale(workload) && <Scale workload={workload} />}
+      {rights.change && canRoll(workload) && (
+        <button type="button" onClick={restart}>
+          Restart
+        </button>
+      )}
+      {earlier !== undefined && (
+        <button
+          type="button"
+          onClick={() => begin(undoDeed(workload, earlier.number, earlier.template))}
+        >
+          Undo last change
+        </button>
+      )}
+      {rights.delete && canDelete(workload) && (
+        <button type="button" class="danger" onClick={() => begin(deleteDeed(workload))}>
+          Delete
+        </button>
+      )}
+    </div>
+  );
+}

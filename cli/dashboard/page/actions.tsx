@@ -1,0 +1,112 @@
+// Deeds wait a moment in which they can be taken back, and then say how they went.
+
+import type { VNode } from 'preact';
+import { signal } from '@preact/signals';
+import { useEffect, useState } from 'preact/hooks';
+import type { Deed } from '../actions.ts';
+import { isSameDeed } from '../actions.ts';
+import { ask } from './ask.ts';
+import { Command } from './parts.tsx';
+
+const MOMENT_S = 5;
+/** How long the word stays that it is done. Why something failed stays until somebody closes it. */
+const DONE_MS = 6_000;
+
+interface Step {
+  /** While it is under way it can neither be taken back nor begun once more. */
+  readonly type: 'waiting' | 'underway' | 'done';
+  readonly deed: Deed;
+}
+
+interface Failure {
+  readonly deed: Deed;
+  readonly why: string;
+}
+
+/** Of the deed that was begun last. */
+const current = signal<Step | undefined>(undefined);
+const failures = signal<readonly Failure[]>([]);
+
+/** Another deed may have been begun since, which goes on. */
+async function carryOut(deed: Deed): Promise<void> {
+  const { method, path, body, type } = deed;
+  const step: Step = { type: 'underway', deed };
+  if (current.value?.deed === deed) current.value = step;
+  failures.value = failures.value.filter((one) => !isSameDeed(one.deed, deed));
+  try {
+    await ask(path, { method, ...(body !== undefined && { body }), ...(type && { type }) });
+    if (current.value === step) current.value = { type: 'done', deed };
+  } catch (error) {
+    if (current.value === step) current.value = undefined;
+    failures.value = [...failures.value, { deed, why: (error as Error).message }];
+  }
+}
+
+/** Another deed that waits already is done at once. */
+export function begin(deed: Deed): void {
+  const before = current.value;
+  current.value = { type: 'waiting', deed };
+  if (before?.type === 'waiting' && !isSameDeed(before.deed, deed)) void carryOut(before.deed);
+}
+
+function Waiting({ deed }: { deed: Deed }): VNode {
+  const [seconds, setSeconds] = useState(MOMENT_S);
+  useEffect(() => {
+    const timer = setTimeout(() => {
+      if (seconds > 1) setSeconds(seconds - 1);
+      else void carryOut(deed);
+    }, 1_000);
+    return () => clearTimeout(timer);
+  }, [deed, seconds]);
+  return (
+    <>
+      <p>
+        <b>{deed.doing}</b> <span aria-hidden="true">in {seconds} s</span>
+      </p>
+      <button type="button" class="strong" onClick={() => (current.value = undefined)}>
+        Take it back
+      </button>
+      <button type="button" onClick={() => void carryOut(deed)}>
+        Now
+      </button>
+      <Command line={deed.command} />
+    </>
+  );
+}
+
+function Failed({ failure }: { failure: Failure }): VNode {
+  const close = (): void => {
+    failures.value = failures.value.filter((one) => one !== failure);
+  };
+  return (
+    <div class="failure">
+      <p>
+        <b>{failure.deed.doing} failed.</b> {failure.why}
+      </p>
+      <button type="button" onClick={close}>
+        Close
+      </button>
+    </div>
+  );
+}
+
+export function DeedBar(): VNode {
+  const step = current.value;
+  useEffect(() => {
+    if (step?.type !== 'done') return undefined;
+    const timer = setTimeout(() => {
+      if (current.value === step) current.value = undefined;
+    }, DONE_MS);
+    return () => clearTimeout(timer);
+  }, [step]);
+  return (
+    <div class="deed" role="status">
+      {failures.value.map((failure) => (
+        <Failed key={failure.deed.command} failure={failure} />
+      ))}
+      {step?.type === 'waiting' && <Waiting key={step.deed.command} deed={step.deed} />}
+      {step?.type === 'underway' && <p>{step.deed.doing}…</p>}
+      {step?.type === 'done' && <p>{step.deed.done}.</p>}
+    </div>
+  );
+}

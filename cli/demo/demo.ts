@@ -1,0 +1,226 @@
+// Runs the first flight: starts three peers and the example, checks that it answers, and stays until Ctrl-C.
+//
+//   peers --> apply --> ready --> answers --> summary --> staying --Ctrl-C--> ended
+//     └-------- any failure or Ctrl-C on the way: end all that was started --------┘
+
+import { once } from 'node:events';
+import { relative } from 'node:path';
+import { createInterface } from 'node:readline';
+import { packageText } from '../../runtime/index.ts';
+import { applyManifest, placeManifests } from '../apply/apply-manifest.ts';
+import { parseManifests } from '../apply/manifests.ts';
+import type { Client } from '../client/client.ts';
+import { createClient } from '../client/client.ts';
+import { asFailure, EXIT, isConflict } from '../shell/failure.ts';
+import { discoverResources, fullName } from '../client/resources.ts';
+import type { Terminal } from '../shell/terminal.ts';
+import { waitUntil } from '../client/watch.ts';
+import type { ChildPeer } from './child-peer.ts';
+import { exitText } from './child-peer.ts';
+import type { Flock } from './demo-cluster.ts';
+import { clientOf, createFlock, PEER_NAMES } from './demo-cluster.ts';
+import { podProblems } from './pod-problems.ts';
+import type { DemoEvent, DemoPod } from './pod-problems.ts';
+import type { PinnedPorts } from './ports.ts';
+import { answersOf, frontOf } from './service-check.ts';
+import { flightSummary, zonesSummary } from './summary.ts';
+
+/** A Deployment and a Service named hello. */
+const EXAMPLE = 'examples/hello.yaml';
+const REPLICAS = 3;
+/** With several zones, where the example lives. */
+const SHARED_NAMESPACE = 'shop';
+const READY_MS = 180_000;
+const ANSWER_MS = 60_000;
+const PROBLEMS_INTERVAL_MS = 10_000;
+
+export interface FlightOptions {
+  readonly directory: string;
+  /** Where `skein` finds it. */
+  readonly kubeconfig: string;
+  readonly program: string;
+  /** How the user calls this program. */
+  readonly skein: string;
+  readonly pinned: PinnedPorts;
+  /** Three zones of one peer each, instead of one of three. */
+  readonly hasZones: boolean;
+  readonly terminal: Terminal;
+}
+
+/** Has a namespace in all zones. */
+async function spread(client: Client, name: string): Promise<void> {
+  const place = `/apis/skein.dev/v1/namespaces/${name}/placements`;
+  for (const [path, body] of [
+    ['/api/v1/namespaces', { metadata: { name } }],
+    [place, { metadata: { name: 'placement' }, spec: { prefer: 'even' } }],
+  ] as const) {
+    try {
+      await client.json({ method: 'POST', path, body });
+    } catch (error) {
+      // An earlier flight made it.
+      if (!isConflict(error)) throw error;
+    }
+  }
+}
+
+async function applyExample(client: Client, namespace: string, tell: (words: string) => void) {
+  const resources = await discoverResources(client);
+  const manifests = parseManifests(packageText(EXAMPLE), EXAMPLE);
+  const place = { resources, namespace, isNamespaceGiven: false };
+  for (const placed of placeManifests(manifests, place)) {
+    const outcome = await applyManifest(client, placed, { isDryRun: false });
+    tell(`${fullName(placed.resource, placed.manifest.name)} ${outcome}`);
+  }
+  return resources.named('deployments');
+}
+
+/** Prints each reason for which a pod is not ready, once. Returns a function that stops it. */
+function reportProblems(
+  clients: readonly Client[],
+  namespace: string,
+  tell: (words: string) => void,
+): () => void {
+  const reported = new Set<string>();
+  const report = async (client: Client): Promise<void> => {
+    const list = async <T>(plural: string): Promise<readonly T[]> =>
+      (
+        await client.json<{ readonly items: readonly T[] }>({
+          path: `/api/v1/namespaces/${namespace}/${plural}`,
+        })
+      ).items;
+    for (const problem of podProblems(
+      await list<DemoPod>('pods'),
+      await list<DemoEvent>('events'),
+    )) {
+      if (!reported.has(problem)) tell(`a pod is not ready: ${problem}`);
+      reported.add(problem);
+    }
+  };
+  // The wait for the replicas reports a peer that does not answer.
+  const timer = setInterval(
+    () => void Promise.allSettled(clients.map(report)),
+    PROBLEMS_INTERVAL_MS,
+  );
+  return () => clearInterval(timer);
+}
+
+/** Applies the example and returns its address at each peer. */
+async function bringUp(
+  flock: Flock,
+  options: FlightOptions,
+  tell: (words: string) => void,
+): Promise<readonly (readonly [string, string])[]> {
+  const { interrupted } = options.terminal;
+  const accesses = flock.accesses();
+  const client = createClient({ peers: accesses, mayMoveOn: true, note: tell });
+  const clients = accesses.map(clientOf);
+  const namespace = options.hasZones ? SHARED_NAMESPACE : 'default';
+  const stopReporting = reportProblems(clients, namespace, tell);
+  try {
+    if (options.hasZones) await spread(client, namespace);
+    const resource = await applyExample(client, namespace, tell);
+    const place = { resource, namespace, name: 'hello' };
+    let told = -1;
+    await waitUntil(
+      client,
+      { ...place, timeoutMs: READY_MS, interrupted },
+      (deployment) => {
+        const ready = Number(deployment?.status?.['readyReplicas'] ?? 0);
+        const wanted = Number(deployment?.spec?.['replicas'] ?? REPLICAS);
+        if (ready !== told) tell(`${ready} of ${wanted} replicas are ready`);
+        told = ready;
+        return ready >= wanted;
+      },
+      'the replicas of deployment.apps/hello to be ready',
+    );
+    const check = { timeoutMs: ANSWER_MS, interrupted };
+    // A zone with a pod of its own answers by itself.
+    const fronts = await Promise.all(clients.map((one) => frontOf(one, 'hello', 1, check)));
+    const answers = options.hasZones
+      ? (await Promise.all(fronts.map(({ address }) => answersOf(address, 1, check)))).flat()
+      : await answersOf(fronts[0]!.address, REPLICAS, check);
+    tell(`the service answers from ${new Set(answers).size} different pods`);
+    return fronts.map(({ address }, index) => [accesses[index]!.name, address]);
+  } finally {
+    stopReporting();
+    for (const one of [client, ...clients]) one.close();
+  }
+}
+
+/** Enter restarts dead peers. Resolves at Ctrl-C, or when no peer is left. */
+async function stay(
+  flock: Flock,
+  { terminal }: FlightOptions,
+  tell: (words: string) => void,
+  allDead: Promise<void>,
+): Promise<number> {
+  const lines = createInterface({ input: terminal.input });
+  lines.on('line', () => {
+    if (flock.dead().length === 0) return;
+    tell(`starting ${flock.dead().join(', ')} again`);
+    flock.restartDead().catch((error: unknown) => tell(asFailure(error).message));
+  });
+  const stopped = once(terminal.interrupted, 'abort').then(() => EXIT.done);
+  const left = allDead.then(() => EXIT.refused);
+  const code = terminal.interrupted.aborted ? EXIT.done : await Promise.race([stopped, left]);
+  lines.close();
+  return code;
+}
+
+/** Runs until Ctrl-C. Never rejects, and always stops everything that it started. */
+export async function fly(options: FlightOptions): Promise<number> {
+  const { terminal } = options;
+  const began = performance.now();
+  const tell = (sentence: string): void => {
+    const seconds = ((performance.now() - began) / 1_000).toFixed(1);
+    terminal.out(`${seconds.padStart(6)} s  ${sentence}\n`);
+  };
+  let onAllDead = (): void => undefined;
+  const allDead = new Promise<void>((resolve) => (onAllDead = resolve));
+  const died = (peer: ChildPeer): void => {
+    void peer.exited.then((exit) => {
+      const isLast = flock.dead().length === PEER_NAMES.length;
+      const hint = isLast ? 'No peer is left.' : 'The others go on; press Enter to start it again.';
+      tell(`${peer.name} (pid ${peer.pid}) ${exitText(exit)}. ${hint}`);
+      if (isLast) onAllDead();
+    });
+  };
+  const { directory, kubeconfig, program, pinned, hasZones } = options;
+  const { interrupted } = terminal;
+  const flock = createFlock({
+    directory,
+    kubeconfig,
+    program,
+    pinned,
+    hasZones,
+    tell,
+    died,
+    interrupted,
+  });
+  let code: number = EXIT.done;
+  try {
+    tell(hasZones ? 'starting three zones of one peer each' : 'starting three peers');
+    await flock.start();
+    const addresses = await bringUp(flock, options, tell);
+    const name = PEER_NAMES[2];
+    const shown = relative(terminal.directory, directory) || directory;
+    const victim = { name, pid: flock.pidOf(name) };
+    const facts = { addresses, victim, directory: shown, skein: options.skein };
+    terminal.out(hasZones ? zonesSummary(facts) : flightSummary(facts));
+    code = await stay(flock, options, tell, allDead);
+  } catch (error) {
+    if (!interrupted.aborted) {
+      const failure = asFailure(error);
+      terminal.err(`skein: ${failure.message}\n`);
+      terminal.err(`The peers' logs are in ${directory}.\n`);
+      code = failure.exitCode;
+    }
+  }
+  tell('ending peers and pods');
+  for (const sentence of await flock.end()) {
+    terminal.err(`skein: ${sentence}\n`);
+    code = EXIT.refused;
+  }
+  tell('ended');
+  return code;
+}

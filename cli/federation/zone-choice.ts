@@ -1,0 +1,51 @@
+// `--zone`: asks the API of another zone, or of all, through whichever peer answers.
+
+import type { Client } from '../client/client.ts';
+import { isNotFound, refused, unreachablePeer } from '../shell/failure.ts';
+import type { CommandFailure } from '../shell/failure.ts';
+import type { PeerAccess } from '../kubeconfig/kubeconfig.ts';
+
+/** A zone as a peer tells of it. */
+export interface KnownZone {
+  readonly metadata: { readonly name: string };
+  readonly spec?: {
+    /** The name of its API in TLS, by which any peer leads there. */
+    readonly serverName?: string;
+    /** PEM. */
+    readonly apiAuthority?: string;
+  };
+  readonly status?: { readonly state?: string; readonly silentSince?: string };
+}
+
+/** None where the peer is of a version that knows no zones. */
+export async function knownZones(client: Client): Promise<readonly KnownZone[]> {
+  try {
+    const path = '/apis/skein.dev/v1/zones';
+    return (await client.json<{ readonly items: readonly KnownZone[] }>({ path })).items;
+  } catch (error) {
+    if (isNotFound(error)) return [];
+    throw error;
+  }
+}
+
+/** The way to a zone through a peer of another one. Undefined for the zone of that peer. */
+export function accessTo({ spec }: KnownZone, through: PeerAccess): PeerAccess | undefined {
+  const { serverName, apiAuthority } = spec ?? {};
+  if (serverName === undefined || apiAuthority === undefined) return undefined;
+  return { ...through, serverName, authority: apiAuthority };
+}
+
+/** Why the zone cannot be asked now. */
+export function silence({ metadata, status }: KnownZone): CommandFailure | undefined {
+  if (status?.silentSince === undefined) return undefined;
+  return unreachablePeer(`Zone ${metadata.name} is silent since ${status.silentSince}.`);
+}
+
+export async function zoneNamed(client: Client, name: string): Promise<KnownZone> {
+  const zones = await knownZones(client);
+  const found = zones.find(({ metadata }) => metadata.name === name);
+  if (found === undefined) {
+    throw refused(`There is no zone ${JSON.stringify(name)}. \`skein zones\` lists them.`);
+  }
+  return found;
+}

@@ -1,0 +1,51 @@
+// The flags of `up` and `join` about the audit log, with Kubernetes' names where it has such flags.
+
+import { join, resolve } from 'node:path';
+import type { HostOptions } from '../../actors/index.ts';
+import { wrongUsage } from '../shell/failure.ts';
+import type { Arguments, FlagDefinitions } from '../shell/flags.ts';
+import type { Terminal } from '../shell/terminal.ts';
+
+export const auditFlags: FlagDefinitions = {
+  'audit-policy': {
+    value: 'FILE',
+    help: 'which requests to the API are recorded: a Policy of audit.k8s.io/v1',
+  },
+  'audit-log': { value: 'FILE', help: 'where (default: audit.log in the directory of --data)' },
+  'audit-log-maxsize': { value: 'MB', help: 'size at which a file is put aside (default: 100)' },
+  'audit-log-maxage': { value: 'DAYS', help: 'how long such files are kept (default: 30)' },
+  'audit-log-maxbackup': { value: 'COUNT', help: 'how many are kept (default: 10)' },
+  'audit-webhook': {
+    value: 'FILE',
+    help: 'a kubeconfig with the server that gets them (default: none)',
+  },
+};
+
+const DAY_MS = 86_400_000;
+
+/** Undefined without a policy. Throws a usage error. */
+export function auditOf(
+  args: Arguments,
+  { directory }: Pick<Terminal, 'directory'>,
+  dataDirectory: string,
+): HostOptions['audit'] {
+  const policy = args.text('audit-policy');
+  const given = Object.keys(auditFlags).filter((flag) => args.text(flag) !== undefined);
+  if (policy === undefined) {
+    if (given.length === 0) return undefined;
+    throw wrongUsage(`--${given[0]} needs --audit-policy FILE, which says what is recorded.`, 'up');
+  }
+  const [path, webhook] = [args.text('audit-log'), args.text('audit-webhook')];
+  const file = {
+    path: path === undefined ? join(dataDirectory, 'audit.log') : resolve(directory, path),
+    sizeBytes: (args.count('audit-log-maxsize') || 100) * 1024 * 1024,
+    ageMs: (args.count('audit-log-maxage') ?? 30) * DAY_MS,
+    count: args.count('audit-log-maxbackup') ?? 10,
+  };
+  return {
+    policy: resolve(directory, policy),
+    // Who names a server alone wants no file.
+    ...(webhook === undefined || path !== undefined ? { file } : {}),
+    ...(webhook === undefined ? {} : { webhook: resolve(directory, webhook) }),
+  };
+}

@@ -1,0 +1,53 @@
+// The flags of `up` and `join` about the logs of pods that are gone.
+
+import type { HostOptions } from '../../actors/index.ts';
+import { budgetOf } from './disk-budget.ts';
+import { wrongUsage } from '../shell/failure.ts';
+import type { Arguments, FlagDefinitions } from '../shell/flags.ts';
+
+export const logFlags: FlagDefinitions = {
+  'log-budget': {
+    value: 'SIZE',
+    help: 'disk for logs of pods that are gone, 0 for none (default: 5 %, up to 10Gi)',
+  },
+  'log-days': {
+    value: 'DAYS',
+    help: 'for how long they are kept (default: while there is room)',
+  },
+  'log-export': {
+    value: 'FILE',
+    help: 'a file with the URL of a Loki that gets all logs (default: none)',
+  },
+  'log-copies': {
+    value: '0|1',
+    help: '0: no copies of logs at other peers, nor of theirs here (default: 1)',
+  },
+};
+
+const DAY_MS = 86_400_000;
+
+/** Throws a usage error. */
+export function logsOf(
+  args: Arguments,
+): Pick<HostOptions, 'logBudgetBytes' | 'logKeptMs' | 'hasLogCopies'> {
+  const bytes = budgetOf(args, 'log-budget');
+  const days = args.text('log-days');
+  const copies = args.text('log-copies');
+  if (days !== undefined && !/^[1-9]\d{0,4}$/.test(days)) {
+    throw wrongUsage(`--log-days ${JSON.stringify(days)} is not a number of days from 1 on.`, 'up');
+  }
+  if (copies !== undefined && !['0', '1'].includes(copies)) {
+    throw wrongUsage(
+      `--log-copies ${JSON.stringify(copies)} is neither 0 nor 1: there is one copy or none.`,
+      'up',
+    );
+  }
+  if (bytes === 0 && args.text('log-export') !== undefined) {
+    throw wrongUsage('--log-export sends what is kept: leave --log-budget 0 out.', 'up');
+  }
+  return {
+    ...(bytes !== undefined && { logBudgetBytes: bytes }),
+    ...(days !== undefined && { logKeptMs: Number(days) * DAY_MS }),
+    ...(copies !== undefined && { hasLogCopies: copies === '1' }),
+  };
+}

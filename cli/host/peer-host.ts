@@ -1,0 +1,26 @@
+// Starts a peer in this process. Loaded only by the commands that need it.
+
+import type { HostedPeer, HostOptions } from '../../actors/index.ts';
+import type { Logger } from '../../runtime/index.ts';
+
+/** From now on, uncaught errors are logged and do not end the process, unless an invariant of the peer is broken. */
+export async function outliveStrayErrors(log: Logger): Promise<void> {
+  const actors = await import('../../actors/index.ts');
+  actors.outliveStrayErrors(({ message, stack }) =>
+    log.error('an error that nobody caught: what it was about is lost', { why: message, stack }),
+  );
+}
+
+/** Starts a peer in this process. Rejects with a SkeinError whose message is meant for the user. */
+export async function hostPeer(options: HostOptions): Promise<HostedPeer> {
+  const actors = await import('../../actors/index.ts');
+  actors.protectPeer();
+  return actors.hostPeer(options);
+}
+
+/** Whether the peer of this data directory has left its cluster or was removed from it. */
+export async function isMembershipOver(dataDirectory: string): Promise<boolean> {
+  const actors = await import('../../actors/index.ts');
+  const stored = await actors.readStoredPeer(dataDirectory).catch(() => undefined);
+  return stored?.state === 'left' || stored?.state === 'ended';
+}

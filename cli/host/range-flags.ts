@@ -1,0 +1,44 @@
+// The flags of `up` and `join` about the ranges of a new zone.
+
+import type { HostOptions } from '../../actors/index.ts';
+import { wrongUsage } from '../shell/failure.ts';
+import type { Arguments, FlagDefinitions } from '../shell/flags.ts';
+
+export const rangeFlags: FlagDefinitions = {
+  'service-range': {
+    value: 'RANGE',
+    help: 'addresses of Services in a new cluster (default: a free one, 10.96.0.0/12)',
+  },
+  'pod-range': {
+    value: 'RANGE',
+    help: 'addresses of its pods (default: a free one, 10.244.0.0/16)',
+  },
+  'ip-families': {
+    value: 'FAMILIES',
+    help: 'IPv4, IPv6, or both with the main one first: IPv4,IPv6 (default: IPv4)',
+  },
+};
+
+const FAMILIES = ['IPv4', 'IPv6'] as const;
+
+const listOf = (text: string | undefined): readonly string[] | undefined =>
+  text?.split(',').map((word) => word.trim());
+
+/** Undefined when all is left to the founder. Throws a usage error. */
+export function rangesOf(args: Arguments): HostOptions['ranges'] {
+  const text = args.text('ip-families');
+  const families = listOf(text)?.map((word) => {
+    const known = FAMILIES.find((family) => family.toLowerCase() === word.toLowerCase());
+    if (known !== undefined) return known;
+    throw wrongUsage(
+      `--ip-families ${JSON.stringify(text)} is not IPv4, IPv6, IPv4,IPv6 or IPv6,IPv4.`,
+      'up',
+    );
+  });
+  const wish = {
+    services: listOf(args.text('service-range')),
+    pods: listOf(args.text('pod-range')),
+    families,
+  };
+  return Object.values(wish).every((one) => one === undefined) ? undefined : wish;
+}

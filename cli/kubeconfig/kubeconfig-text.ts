@@ -1,0 +1,47 @@
+// Writes a kubeconfig: one context for each peer or zone, all with the same credentials.
+
+import { writeYaml } from '../../runtime/index.ts';
+import type { PeerAccess } from './kubeconfig.ts';
+
+const data = (key: string, text: string | undefined): Record<string, string> =>
+  text === undefined ? {} : { [`${key}-data`]: Buffer.from(text).toString('base64') };
+
+/** A context. Without an authority of its own it has that of the peer that was asked. */
+type Place = Pick<PeerAccess, 'name' | 'server' | 'authority' | 'serverName'>;
+
+/** The text of the file. All contexts have the credentials of `own`. */
+export function kubeconfigText(own: PeerAccess, places: readonly Place[]): string {
+  const user = 'skein-admin';
+  return writeYaml({
+    apiVersion: 'v1',
+    kind: 'Config',
+    'current-context': own.name,
+    clusters: places.map(({ name, server, authority, serverName }) => ({
+      name,
+      cluster: {
+        server,
+        ...data('certificate-authority', authority ?? own.authority),
+        ...(serverName === undefined ? {} : { 'tls-server-name': serverName }),
+        ...(own.skipVerification ? { 'insecure-skip-tls-verify': true } : {}),
+      },
+    })),
+    contexts: places.map(({ name }) => ({
+      name,
+      context: {
+        cluster: name,
+        user,
+        ...(own.namespace === 'default' ? {} : { namespace: own.namespace }),
+      },
+    })),
+    users: [
+      {
+        name: user,
+        user: {
+          ...data('client-certificate', own.certificate),
+          ...data('client-key', own.key),
+          ...(own.token === undefined ? {} : { token: own.token }),
+        },
+      },
+    ],
+  });
+}

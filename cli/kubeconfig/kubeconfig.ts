@@ -1,0 +1,140 @@
+// Reads the kubeconfig: finds the file, the peer to ask, and the certificate to use.
+
+import { existsSync } from 'node:fs';
+import { delimiter, join, resolve } from 'node:path';
+import { CommandFailure, EXIT, refused } from '../shell/failure.ts';
+import type { Kubeconfig, PeerAccess } from './kubeconfig-file.ts';
+import type { Terminal } from '../shell/terminal.ts';
+
+export type { Kubeconfig, PeerAccess } from './kubeconfig-file.ts';
+export { readKubeconfig, readKubeconfigs } from './kubeconfig-file.ts';
+
+/** The default data directory of a peer. */
+export const defaultDataDirectory = ({ isRoot, home }: Pick<Terminal, 'isRoot' | 'home'>): string =>
+  isRoot ? '/var/lib/skein' : join(home, '.local', 'share', 'skein');
+
+type Surroundings = Pick<Terminal, 'environment' | 'directory' | 'home' | 'isRoot'>;
+
+/** The files of the KUBECONFIG variable, which kubectl uses too. */
+const usualFiles = ({ environment, directory }: Surroundings): readonly string[] =>
+  (environment['KUBECONFIG'] ?? '')
+    .split(delimiter)
+    .filter((path) => path !== '')
+    .map((path) => resolve(directory, path));
+
+/** The default places of the kubeconfig, in the order in which they are tried. */
+export function kubeconfigPlaces(surroundings: Surroundings): readonly string[] {
+  const { directory, home } = surroundings;
+  return [
+    join(directory, '.skein', 'kubeconfig'),
+    join(home, '.skein', 'kubeconfig'),
+    ...usualFiles(surroundings),
+    join(defaultDataDirectory(surroundings), 'kubeconfig'),
+    join(home, '.kube', 'config'),
+  ];
+}
+
+/** Chooses the file. Throws when a named file does not exist, and explains what to do when there is none. */
+export function chooseKubeconfig(flag: string | undefined, surroundings: Surroundings): string {
+  const { environment, directory } = surroundings;
+  const variable = environment['SKEIN_KUBECONFIG'];
+  const named = flag ?? (variable === '' ? undefined : variable);
+  if (named !== undefined) {
+    const path = resolve(directory, named);
+    if (existsSync(path)) return path;
+    const by = flag === undefined ? 'SKEIN_KUBECONFIG' : '--kubeconfig';
+    throw refused(`${by} names ${path}, and there is no such file. Name one that exists.`);
+  }
+  const found = kubeconfigPlaces(surroundings).find((path) => existsSync(path));
+  if (found !== undefined) return found;
+  throw new CommandFailure(
+    EXIT.unreachable,
+    'No kubeconfig was found, so no peer is known. Start a peer here with `skein up`, or name the ' +
+      'file that a peer wrote with --kubeconfig FILE or SKEIN_KUBECONFIG.',
+  );
+}
+
+/** The files to use. If KUBECONFIG lists several files, all of them. */
+export function chooseKubeconfigs(
+  flag: string | undefined,
+  surroundings: Surroundings,
+): readonly string[] {
+  const chosen = chooseKubeconfig(flag, surroundings);
+  const isNamed = flag !== undefined || (surroundings.environment['SKEIN_KUBECONFIG'] ?? '') !== '';
+  const usual = isNamed ? [] : usualFiles(surroundings).filter((path) => existsSync(path));
+  return usual.includes(chosen) ? [...new Set(usual)] : [chosen];
+}
+
+/** The peers to ask, the best first. */
+export interface Choice {
+  readonly peers: readonly PeerAccess[];
+  /** True when the user named the peer: then no other peer is tried. */
+  readonly isExplicit: boolean;
+  /** A peer's name that is not in the file; another peer must tell its address. */
+  readonly unknownName?: string;
+}
+
+const DEFAULT_API_PORT = 6443;
+
+/** Converts `HOST`, `HOST:PORT`, `[::1]:PORT` or an https URL to the server's URL; undefined for a bare name. */
+export function serverOf(peer: string): string | undefined {
+  if (/^https?:\/\//.test(peer)) {
+    if (peer.startsWith('http://')) {
+      throw refused(`--peer ${peer}: peers speak https only. Write https://… or HOST:PORT.`);
+    }
+    if (!URL.canParse(peer)) throw refused(`--peer ${peer} is not a URL.`);
+    return new URL(peer).origin;
+  }
+  if (!/[.:]/.test(peer) && peer !== 'localhost') return undefined;
+  const isBareIpv6 = /^[0-9a-f:]+$/i.test(peer) && peer.split(':').length > 2;
+  const hasPort = !isBareIpv6 && /:\d+$/.test(peer);
+  const host = isBareIpv6 ? `[${peer}]` : peer;
+  const server = `https://${host}${hasPort ? '' : `:${DEFAULT_API_PORT}`}`;
+  if (!URL.canParse(server)) {
+    throw refused(
+      `--peer ${peer} is not an address. Write HOST:PORT, https://HOST:PORT or a name.`,
+    );
+  }
+  return server;
+}
+
+function contextOf(file: Kubeconfig, context: string | undefined): PeerAccess {
+  const wanted = context ?? file.currentContext;
+  const found = file.peers.find(({ name }) => name === wanted);
+  if (found !== undefined) return found;
+  const trouble = file.dead?.get(wanted);
+  if (trouble !== undefined) throw trouble;
+  const names = file.peers.map(({ name }) => name).join(', ');
+  if (wanted === '') {
+    throw refused(`${file.path} has no current context. Name one with --context: ${names}.`);
+  }
+  throw refused(`${file.path} has no context ${JSON.stringify(wanted)}. It has: ${names}.`);
+}
+
+/** Peers with the same certificate authority belong to the same cluster. */
+const isSameCluster = (one: PeerAccess, other: PeerAccess): boolean =>
+  one.authority !== undefined && one.authority === other.authority;
+
+/** Chooses by --context and --peer; without them, the current context first, then other peers of the same cluster. */
+export function choosePeers(
+  file: Kubeconfig,
+  { context, peer }: { readonly context?: string | undefined; readonly peer?: string | undefined },
+): Choice {
+  if (peer !== undefined) {
+    const byName = file.peers.find(({ name }) => name === peer);
+    if (byName !== undefined) return { peers: [byName], isExplicit: true };
+    const own = contextOf(file, context);
+    const server = serverOf(peer);
+    if (server !== undefined) {
+      const known = file.peers.find((one) => one.server === server);
+      return { peers: [known ?? { ...own, name: peer, server }], isExplicit: true };
+    }
+    const fellows = file.peers.filter((one) => one !== own && isSameCluster(one, own));
+    return { peers: [own, ...fellows], isExplicit: true, unknownName: peer };
+  }
+  const chosen = contextOf(file, context);
+  const isExplicit = context !== undefined;
+  if (isExplicit) return { peers: [chosen], isExplicit };
+  const fellows = file.peers.filter((one) => one !== chosen && isSameCluster(one, chosen));
+  return { peers: [chosen, ...fellows], isExplicit };
+}

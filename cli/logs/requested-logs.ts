@@ -1,0 +1,100 @@
+// Reads from the command line which logs are searched or followed.
+
+import type { Invocation } from '../shell/command.ts';
+import { parseSeconds } from '../shell/durations.ts';
+import { wrongUsage } from '../shell/failure.ts';
+import { podSelectorOf } from '../objects/pod-choice.ts';
+import { pathOf } from '../client/resources.ts';
+import type { Session } from '../client/session.ts';
+import type { ApiObject } from '../client/watch.ts';
+import type { LogQuery } from './log-search.ts';
+
+/** Kinds whose pods are remembered when they are gone. Of others, the selector tells which pods belong to them. */
+const WORKLOADS: readonly string[] = [
+  'Deployment',
+  'StatefulSet',
+  'DaemonSet',
+  'ReplicaSet',
+  'ReplicationController',
+  'Job',
+  'CronJob',
+];
+
+/** Flags that only make sense for a search. */
+const SEARCH_FLAGS = ['grep', 'not', 'regexp', 'until', 'node', 'around', 'output'];
+
+const isWorkload = (target: string | undefined): boolean =>
+  target?.includes('/') === true && !/^(po|pods?)\//i.test(target);
+
+/** Whether the logs of all peers are asked for, and not that of one container. */
+export function isSearch({ args }: Invocation): boolean {
+  const [target] = args.positionals;
+  return (
+    args.isSet('all') === true ||
+    SEARCH_FLAGS.some((flag) => args.texts(flag).length > 0) ||
+    (isWorkload(target) && args.text('since') !== undefined)
+  );
+}
+
+/** The flag as the API takes it, where it was given. Throws a usage error. */
+export function momentOf({ args, command }: Invocation, flag: string): LogQuery {
+  const text = args.text(flag);
+  if (text === undefined) return [];
+  const isTime = /^\d{4}-/.test(text) && !Number.isNaN(Date.parse(text));
+  if (isTime || parseSeconds(text) !== undefined) return [[flag, text]];
+  throw wrongUsage(
+    `--${flag} ${JSON.stringify(text)} is neither a time ago such as 30s, 5m or 2h nor one like ` +
+      '2026-01-31T14:00:00Z.',
+    command.name,
+  );
+}
+
+/** Which pods: by name, by their workload, or by labels. */
+async function chosenPods(target: string, session: Session): Promise<LogQuery> {
+  const [kind = '', name] = target.includes('/') ? target.split('/', 2) : ['pods', target];
+  if (name === undefined || name === '') {
+    throw wrongUsage(`${JSON.stringify(target)} is neither a pod nor KIND/NAME.`, 'logs');
+  }
+  const resource = (await session.resources()).named(kind);
+  if (resource.plural === 'pods' && resource.group === '') return [['pod', name]];
+  if (WORKLOADS.includes(resource.kind)) {
+    return [
+      ['kind', resource.kind],
+      ['name', name],
+    ];
+  }
+  const path = pathOf(resource, session.namespace, name);
+  const object = await session.client.json<ApiObject>({ path });
+  const selector = podSelectorOf({ kind: resource.kind, ...object });
+  if (selector !== undefined) return [['selector', selector]];
+  throw wrongUsage(`${target} has no selector, so it has no pods to choose.`, 'logs');
+}
+
+export async function logQuery(invocation: Invocation, session: Session): Promise<LogQuery> {
+  const { args } = invocation;
+  const [target] = args.positionals;
+  const one = (flag: string, name = flag): LogQuery => {
+    const text = args.text(flag);
+    return text === undefined ? [] : [[name, text]];
+  };
+  const each = (flag: string, name = flag): LogQuery =>
+    args.texts(flag).map((text) => [name, text] as const);
+  const pods = target === undefined ? [] : await chosenPods(target, session);
+  // That of a Service and that of the command line must both hold.
+  const selectors = [...pods, ...one('selector')].filter(([name]) => name === 'selector');
+  return [
+    ...(args.isSet('all') === true ? [] : [['namespace', session.namespace] as const]),
+    ...pods.filter(([name]) => name !== 'selector'),
+    ...(selectors.length === 0
+      ? []
+      : [['selector', selectors.map(([, text]) => text).join(',')] as const]),
+    ...one('container'),
+    ...one('node'),
+    ...each('grep', 'contains'),
+    ...each('not'),
+    ...each('regexp'),
+    ...one('around', 'context'),
+    ...momentOf(invocation, 'since'),
+    ...momentOf(invocation, 'until'),
+  ];
+}

@@ -1,0 +1,77 @@
+// Shared by commands that create or change objects: dry runs, and messages about what was done.
+
+import type { Invocation } from '../shell/command.ts';
+import { wrongUsage } from '../shell/failure.ts';
+import type { Found } from '../output/object-output.ts';
+import { OUTPUT_HELP, objectPrinter } from '../output/object-printer.ts';
+import { fullName, pathOf } from '../client/resources.ts';
+import type { ApiObject } from '../client/watch.ts';
+import { withQuery } from '../client/watch.ts';
+import type { FlagDefinitions } from '../shell/flags.ts';
+
+export const deedFlags: FlagDefinitions = {
+  'dry-run': {
+    value: 'WHERE',
+    help: 'change nothing: client only shows it, server checks it too',
+  },
+  output: { short: 'o', value: 'FORMAT', help: OUTPUT_HELP },
+};
+
+const DRY_RUNS = ['none', 'client', 'server'] as const;
+type DryRun = (typeof DRY_RUNS)[number];
+
+const NOTES: Readonly<Record<DryRun, string>> = {
+  none: '',
+  client: ' (dry run)',
+  server: ' (server dry run)',
+};
+
+/** The settings for all changes of one command. */
+export interface Deeds {
+  readonly dryRun: DryRun;
+  /** Query parameters for requests that change something. */
+  readonly query: { readonly dryRun: 'All' | undefined; readonly fieldValidation: 'Strict' };
+  /** Prints the object in the format of -o, or else a line such as `pod/web created`. */
+  readonly tell: (found: Found, done: string) => void;
+}
+
+/** Parses the flags above. Throws wrong usage. */
+export function deedsOf({ args, terminal, command }: Invocation): Deeds {
+  const given = args.text('dry-run') ?? 'none';
+  const dryRun = DRY_RUNS.find((one) => one === given);
+  if (dryRun === undefined) {
+    const known = DRY_RUNS.join(', ');
+    throw wrongUsage(`--dry-run=${given} is not known: take one of ${known}.`, command.name);
+  }
+  const format = args.text('output') ?? '';
+  const options = { command: command.name, directory: terminal.directory };
+  const printer = format === '' ? undefined : objectPrinter(format, options);
+  let told = 0;
+  return {
+    dryRun,
+    query: { dryRun: dryRun === 'server' ? 'All' : undefined, fieldValidation: 'Strict' },
+    tell: (found, done) => {
+      const name = fullName(found.resource, found.object.metadata?.name ?? '');
+      const text = printer?.print([found], true) ?? `${name} ${done}${NOTES[dryRun]}\n`;
+      terminal.out(format === 'yaml' && told++ > 0 ? `---\n${text}` : text);
+    },
+  };
+}
+
+/** Creates the object, unless this is a dry run of the client, and prints the result. Throws the API's error. */
+export async function makeObject(
+  invocation: Invocation,
+  deeds: Deeds,
+  { resource, object }: Found,
+  done = 'created',
+): Promise<void> {
+  if (deeds.dryRun === 'client') {
+    deeds.tell({ resource, object }, done);
+    return;
+  }
+  const { client, namespace } = await invocation.session();
+  const within = object.metadata?.namespace ?? namespace;
+  const path = withQuery(pathOf(resource, within), deeds.query);
+  const made = await client.json<ApiObject>({ method: 'POST', path, body: object });
+  deeds.tell({ resource, object: made }, done);
+}

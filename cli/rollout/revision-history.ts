@@ -1,0 +1,26 @@
+// The kept revisions of a workload: ReplicaSets of a Deployment, ControllerRevisions of the other kinds.
+
+import type { Client } from '../client/client.ts';
+import { podSelectorOf } from '../objects/pod-choice.ts';
+import type { Resources } from '../client/resources.ts';
+import { pathOf } from '../client/resources.ts';
+import type { ApiList, ApiObject } from '../client/watch.ts';
+import { withQuery } from '../client/watch.ts';
+import type { Revision } from './revision.ts';
+import { readRevisions } from './revision.ts';
+import type { RolledKind } from './rollout-progress.ts';
+
+/** Oldest first. */
+export async function revisionsOf(
+  client: Client,
+  resources: Resources,
+  kind: RolledKind,
+  workload: ApiObject,
+): Promise<readonly Revision[]> {
+  const plural = kind === 'Deployment' ? 'replicasets' : 'controllerrevisions';
+  const { namespace = '', uid } = workload.metadata ?? {};
+  const labelSelector = podSelectorOf(workload);
+  const path = withQuery(pathOf(resources.named(plural), namespace), { labelSelector });
+  const { items } = await client.json<ApiList>({ path });
+  return readRevisions(items, uid);
+}

@@ -1,0 +1,156 @@
+// All commands, in the order of the help.
+
+import type { Command } from './command.ts';
+import { alertsCommand } from '../commands/alerts.ts';
+import { alertsSilenceCommand, alertsUnsilenceCommand } from '../commands/alerts-silence.ts';
+import { alertsTestCommand, alertsToCommand } from '../commands/alerts-to.ts';
+import { applyCommand } from '../commands/apply.ts';
+import { authorityRotateCommand } from '../commands/authority-rotate.ts';
+import { backupCommand } from '../commands/backup.ts';
+import { backupScheduleCommand } from '../commands/backup-schedule.ts';
+import { completionCommand } from '../commands/completion.ts';
+import { cordonCommand, uncordonCommand } from '../commands/cordon.ts';
+import { cpCommand } from '../commands/cp.ts';
+import { createCommands } from '../commands/create.ts';
+import { dashboardCommand } from '../commands/dashboard.ts';
+import { deleteCommand } from '../commands/delete.ts';
+import { describeCommand } from '../commands/describe.ts';
+import { diffCommand } from '../commands/diff.ts';
+import { doctorCommand } from '../commands/doctor.ts';
+import { drainCommand } from '../commands/drain.ts';
+import { editCommand } from '../commands/edit.ts';
+import { evacuateCommand } from '../commands/evacuate.ts';
+import { eventsCommand } from '../commands/events.ts';
+import { evictionCommand } from '../commands/eviction.ts';
+import { execCommand } from '../commands/exec.ts';
+import { explainCommand } from '../commands/explain.ts';
+import { exposeCommand } from '../commands/expose.ts';
+import { firstFlightCommand } from '../commands/first-flight.ts';
+import { getCommand } from '../commands/get.ts';
+import { installCommand } from '../commands/install.ts';
+import { uninstallCommand } from '../commands/uninstall.ts';
+import { kubeconfigCommand } from '../commands/kubeconfig.ts';
+import { annotateCommand, labelCommand } from '../commands/label.ts';
+import { leaveCommand } from '../commands/leave.ts';
+import { logsCommand } from '../commands/logs.ts';
+import { peersCommand } from '../commands/peers.ts';
+import { peersRemoveCommand } from '../commands/peers-remove.ts';
+import { imagesCommand, imagesSetCommand } from '../commands/images.ts';
+import { imagesLoadCommand, imagesUnloadCommand } from '../commands/images-load.ts';
+import { networkCommand, networkSetCommand } from '../commands/network.ts';
+import { patchCommand } from '../commands/patch.ts';
+import { portForwardCommand } from '../commands/port-forward.ts';
+import { rebalanceCommand } from '../commands/rebalance.ts';
+import { recoverCommand } from '../commands/recover.ts';
+import { rejoinCommand } from '../commands/rejoin.ts';
+import { restoreCommand } from '../commands/restore.ts';
+import { rolloutCommands } from '../commands/rollout.ts';
+import { runCommand } from '../commands/run.ts';
+import { scaleCommand } from '../commands/scale.ts';
+import { spreadCommand } from '../commands/spread.ts';
+import { statusCommand } from '../commands/status.ts';
+import { tokenCreateCommand } from '../commands/token.ts';
+import { tokenListCommand, tokenRevokeCommand } from '../commands/tokens.ts';
+import { queryCommand } from '../commands/query.ts';
+import { topCommand } from '../commands/top.ts';
+import { joinCommand, upCommand } from '../commands/up.ts';
+import { upgradeCommand, upgradeFinishCommand } from '../commands/upgrade.ts';
+import { versionCommand } from '../commands/version.ts';
+import { waitCommand } from '../commands/wait.ts';
+import { whyCommand } from '../commands/why.ts';
+import { zonesCommand } from '../commands/zones.ts';
+import { zonesAcceptCommand } from '../commands/zones-accept.ts';
+import { zonesRecoverCommand, zonesRemoveCommand } from '../commands/zones-change.ts';
+import { zonesLateCommand } from '../commands/zones-late.ts';
+import { zonesJoinCommand } from '../commands/zones-join.ts';
+import { zonesOpenCommand } from '../commands/zones-open.ts';
+import type { CommandGroups } from './help.ts';
+
+export const commandGroups: CommandGroups = [
+  [
+    'Peers',
+    [
+      upCommand,
+      joinCommand,
+      installCommand,
+      uninstallCommand,
+      tokenCreateCommand,
+      tokenListCommand,
+      tokenRevokeCommand,
+      peersCommand,
+      statusCommand,
+      doctorCommand,
+      alertsCommand,
+      alertsToCommand,
+      alertsTestCommand,
+      alertsSilenceCommand,
+      alertsUnsilenceCommand,
+      dashboardCommand,
+      leaveCommand,
+      peersRemoveCommand,
+      backupCommand,
+      restoreCommand,
+      backupScheduleCommand,
+      networkCommand,
+      networkSetCommand,
+      imagesCommand,
+      imagesSetCommand,
+      imagesLoadCommand,
+      imagesUnloadCommand,
+      authorityRotateCommand,
+      upgradeCommand,
+      upgradeFinishCommand,
+    ],
+  ],
+  [
+    'Zones',
+    [
+      zonesCommand,
+      zonesJoinCommand,
+      spreadCommand,
+      evacuateCommand,
+      zonesOpenCommand,
+      zonesAcceptCommand,
+      zonesLateCommand,
+      zonesRemoveCommand,
+      zonesRecoverCommand,
+    ],
+  ],
+  [
+    'Objects',
+    [
+      applyCommand,
+      diffCommand,
+      deleteCommand,
+      getCommand,
+      describeCommand,
+      labelCommand,
+      annotateCommand,
+      patchCommand,
+      editCommand,
+      waitCommand,
+      eventsCommand,
+      whyCommand,
+      explainCommand,
+    ],
+  ],
+  ['New objects', [...createCommands, runCommand, exposeCommand]],
+  [
+    'Workloads',
+    [
+      scaleCommand,
+      ...rolloutCommands,
+      logsCommand,
+      execCommand,
+      cpCommand,
+      portForwardCommand,
+      topCommand,
+      queryCommand,
+    ],
+  ],
+  ['Nodes', [cordonCommand, uncordonCommand, drainCommand, rebalanceCommand, evictionCommand]],
+  ['After a loss, on a stopped peer', [recoverCommand, rejoinCommand]],
+  ['Also', [kubeconfigCommand, completionCommand, versionCommand, firstFlightCommand]],
+];
+
+export const commands: readonly Command[] = commandGroups.flatMap(([, all]) => all);

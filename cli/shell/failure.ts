@@ -1,0 +1,70 @@
+// How a failed command ends: one sentence, and one of three exit codes.
+
+import { SkeinError } from '../../runtime/index.ts';
+
+/** The program's exit codes. Only `exec` exits with the code of its command. */
+export const EXIT = { done: 0, refused: 1, usage: 2, unreachable: 3 } as const;
+
+/** Ends the command: the message is printed to standard error, and the code is returned to the shell. */
+export class CommandFailure extends Error {
+  readonly exitCode: number;
+  /** The HTTP status and the reason, when the API refused. */
+  readonly status: ApiStatus | undefined;
+
+  constructor(exitCode: number, message: string, status?: ApiStatus, cause?: unknown) {
+    super(message, cause === undefined ? undefined : { cause });
+    this.name = 'CommandFailure';
+    this.exitCode = exitCode;
+    this.status = status;
+  }
+}
+
+/** The used fields of a Kubernetes Status object. */
+export interface ApiStatus {
+  readonly code: number;
+  readonly reason: string;
+  /** Those that it names as causes. */
+  readonly fields?: readonly string[];
+}
+
+/** A refusal by the API, or by a check in this program. */
+export const refused = (message: string, status?: ApiStatus): CommandFailure =>
+  new CommandFailure(EXIT.refused, message, status);
+
+/** An error in the command line; `command` is the one whose help explains it. */
+export const wrongUsage = (message: string, command = ''): CommandFailure => {
+  const help = ['skein', command, '--help'].filter((word) => word !== '').join(' ');
+  return new CommandFailure(EXIT.usage, `${message}\nRun \`${help}\` to see what is possible.`);
+};
+
+/** No peer could be reached. */
+export const unreachablePeer = (message: string, cause?: unknown): CommandFailure =>
+  new CommandFailure(EXIT.unreachable, message, undefined, cause);
+
+/** Whether the API answered that the object does not exist. */
+export const isNotFound = (error: unknown): boolean =>
+  error instanceof CommandFailure && error.status?.code === 404;
+
+/** Whether the user's roles do not allow the request. */
+export const isForbidden = (error: unknown): boolean =>
+  error instanceof CommandFailure && error.status?.code === 403;
+
+export const isConflict = (error: unknown): boolean =>
+  error instanceof CommandFailure &&
+  error.status?.code === 409 &&
+  error.status.reason === 'Conflict';
+
+/** Converts any thrown value to a failure with a message and a code. */
+export function asFailure(thrown: unknown): CommandFailure {
+  if (thrown instanceof CommandFailure) return thrown;
+  if (thrown instanceof SkeinError) return fromSkeinError(thrown);
+  const message = thrown instanceof Error ? thrown.message : String(thrown);
+  return new CommandFailure(EXIT.refused, message, undefined, thrown);
+}
+
+function fromSkeinError(error: SkeinError): CommandFailure {
+  const isAway = error.code === 'unavailable' || error.code === 'timeout';
+  const isAboutPeer = isAway && error.details['unreachable'] === true;
+  const code = isAboutPeer ? EXIT.unreachable : EXIT.refused;
+  return new CommandFailure(code, error.message, undefined, error);
+}

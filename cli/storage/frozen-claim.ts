@@ -1,0 +1,109 @@
+// Gives the data of a claim as it is at one moment, where its storage can take a snapshot.
+//
+//   snapshot --ready--> a claim that begins with it --read--> both deleted
+
+import { randomBytes } from 'node:crypto';
+import type { Invocation } from '../shell/command.ts';
+import { pathOf } from '../client/resources.ts';
+import type { Resource } from '../client/resources.ts';
+import type { ApiObject } from '../client/watch.ts';
+import { waitUntil } from '../client/watch.ts';
+import type { HeldClaim } from './claim-pods.ts';
+
+const SNAPSHOT_MS = 120_000;
+const GROUP = 'snapshot.storage.k8s.io';
+
+export interface SavedClaim {
+  readonly namespace: string;
+  readonly name: string;
+  readonly spec: {
+    readonly volumeName?: string;
+    readonly storageClassName?: string;
+    readonly accessModes?: readonly string[];
+  };
+  /** What its volume has. */
+  readonly storage: string;
+  /** Its data is still in a backup. */
+  readonly isPending: boolean;
+}
+
+interface SnapshotStatus {
+  readonly readyToUse?: boolean;
+  readonly error?: { readonly message?: string };
+}
+
+/** `act` gets the claim itself if no snapshot can be taken of it. */
+export async function atOneMoment<T>(
+  invocation: Invocation,
+  claim: SavedClaim,
+  act: (claim: HeldClaim, isFrozen: boolean) => Promise<T>,
+): Promise<T> {
+  const { client, resources } = await invocation.session();
+  const known = await resources();
+  const snapshots = known.ofKind(`${GROUP}/v1`, 'VolumeSnapshot');
+  const { namespace } = claim;
+  const live = { namespace, name: claim.name, isReadOnly: true, volumeName: claim.spec.volumeName };
+  if (snapshots === undefined) return act(live, false);
+  const claims = known.named('persistentvolumeclaims');
+  const name = `skein-backup-${randomBytes(4).toString('hex')}`;
+  const remove = (resource: Resource): Promise<unknown> =>
+    client.json({ method: 'DELETE', path: pathOf(resource, namespace, name) });
+  await client.json({
+    method: 'POST',
+    path: pathOf(snapshots, namespace),
+    body: {
+      apiVersion: `${GROUP}/v1`,
+      kind: 'VolumeSnapshot',
+      metadata: { name },
+      spec: { source: { persistentVolumeClaimName: claim.name } },
+    },
+  });
+  try {
+    if (!(await isTaken(invocation, snapshots, namespace, name))) return await act(live, false);
+    const { storageClassName, accessModes } = claim.spec;
+    await client.json({
+      method: 'POST',
+      path: pathOf(claims, namespace),
+      body: {
+        apiVersion: 'v1',
+        kind: 'PersistentVolumeClaim',
+        metadata: { name },
+        spec: {
+          storageClassName,
+          accessModes,
+          resources: { requests: { storage: claim.storage } },
+          dataSource: { apiGroup: GROUP, kind: 'VolumeSnapshot', name },
+        },
+      },
+    });
+    try {
+      return await act({ namespace, name, isReadOnly: true }, true);
+    } finally {
+      await remove(claims);
+    }
+  } finally {
+    await remove(snapshots);
+  }
+}
+
+/** False when the storage says that it takes none, or not in time. */
+async function isTaken(
+  { session, terminal }: Invocation,
+  resource: Resource,
+  namespace: string,
+  name: string,
+): Promise<boolean> {
+  const { client } = await session();
+  let isReady = false;
+  const isDecided = (snapshot: ApiObject | undefined): boolean => {
+    const { readyToUse = false, error } = (snapshot?.status ?? {}) as SnapshotStatus;
+    isReady = readyToUse;
+    return snapshot === undefined || readyToUse || error !== undefined;
+  };
+  const { interrupted } = terminal;
+  const wait = { resource, namespace, name, timeoutMs: SNAPSHOT_MS, interrupted };
+  await waitUntil(client, wait, isDecided, `snapshot ${name}`).catch((error: unknown) => {
+    if (interrupted.aborted) throw error;
+  });
+  return isReady;
+}

@@ -1,0 +1,106 @@
+// What a replica does when its disk is full: frees space, tells its leader, and leads only where nobody else can.
+
+import { SkeinError } from '../../runtime/index.ts';
+import { diskFullReason } from '../log/disk.ts';
+import { postStatus } from './replica-status.ts';
+import { createRoomTable, lacksRoomForQuorum } from './disk-full-table.ts';
+import type { RemoteMessage } from './protocol.ts';
+import type { Replica, ReplicaContext, Room } from './replica.ts';
+import { leadingPeer, peersOf } from './routes.ts';
+import { raftTiming, REPEAT_SHORTAGE_MS, SEEK_ROOM_EVERY_MS, TICK_MS } from './timing.ts';
+import { successor } from './voters.ts';
+
+export function createRoom(): Room {
+  return {
+    table: createRoomTable(),
+    isShort: false,
+    short: new Set(),
+    soughtAtMs: Number.NEGATIVE_INFINITY,
+    told: undefined,
+    shortLeadSinceMs: undefined,
+    refusal: undefined,
+  };
+}
+
+/** Called with each tick, and after a search for disk space. */
+export function considerRoom(replica: Replica, ctx: ReplicaContext): void {
+  const { room, writes } = replica;
+  const nowMs = ctx.clock.monotonicMs();
+  const isShort = !writes.hasRoom();
+  if (isShort !== room.isShort) roomChanged(replica, ctx, isShort);
+  if (isShort && nowMs - room.soughtAtMs >= SEEK_ROOM_EVERY_MS) {
+    room.soughtAtMs = nowMs;
+    ctx.run(writes.seekRoom, () => ({ type: 'room-sought' }));
+  }
+  tellLeader(replica, nowMs);
+  judgeRoom(replica, nowMs);
+  handOverIfShort(replica, nowMs);
+}
+
+function roomChanged(replica: Replica, ctx: ReplicaContext, isShort: boolean): void {
+  const { raft, room } = replica;
+  room.isShort = isShort;
+  raft.setReluctant(isShort);
+  if (isShort) ctx.log.warn('the disk has no room for the zone log: free some space');
+  else ctx.log.info('the disk has room for the zone log again');
+}
+
+/**
+ * Reports at once when it changed or there is a new leader, and repeats it while it lasts, since any message may be
+ * lost.
+ */
+function tellLeader(replica: Replica, nowMs: number): void {
+  const { room, self } = replica;
+  const { isShort, told } = room;
+  const peer = leadingPeer(replica);
+  if (peer === undefined || peer === self.peer) return;
+  // A replica without a report counts as having space, so there is nothing to say.
+  if (!isShort && told === undefined) return;
+  if (isShort && told?.peer === peer && nowMs - told.atMs < REPEAT_SHORTAGE_MS) return;
+  room.told = isShort ? { peer, atMs: nowMs } : undefined;
+  replica.replicaAt(peer).tell({ type: 'room', from: self, hasRoom: !isShort });
+}
+
+/** Another replica reports whether its disk has space. */
+export function roomTold(
+  replica: Replica,
+  { from, hasRoom }: Extract<RemoteMessage, { type: 'room' }>,
+  nowMs: number,
+): void {
+  replica.room.table.told(from.replica, hasRoom, nowMs);
+  judgeRoom(replica, nowMs);
+}
+
+/** A leader refuses writes when no majority can store them; otherwise they would wait in vain. */
+function judgeRoom(replica: Replica, nowMs: number): void {
+  const { raft, room, self } = replica;
+  const { role, conf } = raft.status();
+  room.table.told(self.replica, !room.isShort, nowMs);
+  const short = room.table.short(nowMs);
+  const isNews = [...short].join() !== [...room.short].join();
+  room.short = short;
+  const isRefusing = role === 'leader' && lacksRoomForQuorum(conf, short);
+  room.refusal = isRefusing ? majorityFull(peersOf(replica, short).map(replica.nameOf)) : undefined;
+  if (isNews) postStatus(replica);
+}
+
+function majorityFull(fullDisks: readonly string[]): SkeinError {
+  const peers = fullDisks.join(', ');
+  return new SkeinError(
+    'overloaded',
+    `the zone takes no writes, the disks of most of its voters are full: free some space at ${peers}`,
+    { reason: diskFullReason, peers },
+  );
+}
+
+/** First gives others time to report that they are no better: disks with the same log fill up together. */
+function handOverIfShort(replica: Replica, nowMs: number): void {
+  const { raft, room } = replica;
+  const { role, transferee } = raft.status();
+  const isDue = role === 'leader' && room.isShort;
+  room.shortLeadSinceMs = isDue ? (room.shortLeadSinceMs ?? nowMs) : undefined;
+  if (room.shortLeadSinceMs === undefined || transferee !== 0) return;
+  if (nowMs - room.shortLeadSinceMs < raftTiming.electionTicks * TICK_MS) return;
+  const heir = successor(replica);
+  if (heir !== undefined && !room.short.has(heir)) raft.transferLeader(heir);
+}

@@ -1,0 +1,110 @@
+// Adapter: frames over a socket of their own, written in the turn that sends them.
+
+import type { Socket } from 'node:net';
+import { FRAME_LIMIT_BYTES, createFrameReader, joinedFrames } from '../messages/framing.ts';
+import type { ExpressWire, Ticket } from './dedicated-lane.ts';
+
+/** The bytes that are encrypted and written at once; the rest waits its turn, so that other work gets one, too. */
+const PIECE_BYTES = 64 * 1024;
+
+/** The most frames that are handled before other work gets its turn. */
+const FRAMES_PER_TURN = 256;
+
+/** The kernel asks a silent peer for a sign of life, which also keeps firewalls from forgetting the connection. */
+const KEEP_ALIVE_MS = 15_000;
+
+/** Puts a lane on this socket, for which it has a ticket. The socket is closed when it is of no use, or later by the lane. */
+export function putLaneOn(socket: Socket, ticket: Ticket): boolean {
+  /** Frames that wait, and parts of those whose turn has come. */
+  let queue: Uint8Array[] = [];
+  let parts: Uint8Array[] = [];
+  let isWriting = false;
+  let isHeld = false;
+  let frames = 0;
+
+  /** Takes frames up to the size of a piece. */
+  const takeFrames = (): Uint8Array[] => {
+    let count = 0;
+    for (let bytes = 0; count < queue.length && bytes < PIECE_BYTES; count++) {
+      bytes += queue[count]!.length;
+    }
+    return queue.splice(0, count);
+  };
+
+  /** A large frame leaves in several pieces. */
+  const nextPiece = (): Uint8Array[] => {
+    if (parts.length === 0) parts = joinedFrames(takeFrames());
+    const piece: Uint8Array[] = [];
+    for (let left = PIECE_BYTES; left > 0 && parts.length > 0;) {
+      const part = parts[0]!;
+      piece.push(part.subarray(0, left));
+      if (part.length > left) parts[0] = part.subarray(left);
+      else parts.shift();
+      left -= part.length;
+    }
+    return piece;
+  };
+
+  const write = (): void => {
+    const piece = nextPiece();
+    isWriting = piece.length > 0 && !socket.destroyed;
+    if (!isWriting) return;
+    socket.cork();
+    piece.forEach((part, at) => {
+      if (at < piece.length - 1) socket.write(part);
+      else socket.write(part, write);
+    });
+    socket.uncork();
+  };
+
+  const wire: ExpressWire = {
+    send: (frame) => {
+      queue.push(frame);
+      if (isWriting) return;
+      isWriting = true;
+      process.nextTick(write);
+    },
+    pause: () => {
+      isHeld = true;
+      socket.pause();
+    },
+    resume: () => {
+      isHeld = false;
+      socket.resume();
+    },
+    close: () => {
+      queue = [];
+      parts = [];
+      socket.destroy();
+    },
+  };
+
+  const events = ticket(wire);
+  if (events === undefined) {
+    socket.destroy();
+    return false;
+  }
+  const reader = createFrameReader(FRAME_LIMIT_BYTES, (frame) => {
+    frames += 1;
+    events.frame(frame);
+    return !socket.destroyed;
+  });
+  socket.setKeepAlive(true, KEEP_ALIVE_MS);
+  socket.on('data', (chunk: Uint8Array) => {
+    try {
+      reader.push(chunk);
+    } catch {
+      // A frame over the limit: the other side is at fault.
+      socket.destroy();
+      return;
+    }
+    if (frames < FRAMES_PER_TURN || isHeld) return;
+    frames = 0;
+    socket.pause();
+    setImmediate(() => {
+      if (!isHeld) socket.resume();
+    });
+  });
+  socket.once('close', events.ended);
+  return true;
+}

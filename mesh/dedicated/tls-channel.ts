@@ -1,0 +1,91 @@
+// Adapter: the encrypted connection of a lane. TLS with a key that only the two ends of the link have.
+//
+//   dialler ---- first byte, id of the link ----> acceptor: knows the id, or ends it without a word
+//           <=== TLS: both prove the key =======>
+
+import { constants } from 'node:crypto';
+import { connect } from 'node:net';
+import type { Socket } from 'node:net';
+import { connect as connectTls, createSecureContext, TLSSocket } from 'node:tls';
+import type { SecureContext, TLSSocketOptions, TlsOptions } from 'node:tls';
+import { SkeinError } from '../../runtime/index.ts';
+import type { ExpressKeys } from './dedicated-keys.ts';
+
+/** The first byte of such a connection. libp2p's begin with 0x13, the length of the name of its first protocol. */
+export const EXPRESS_BYTE = 0x01;
+
+/**
+ * ChaCha20-Poly1305 stays safe for more than TLS can number, so a connection needs no second key. The key exchange is
+ * the link's: its secrets were sent over noise, and are forgotten with it.
+ */
+const CIPHER = 'PSK-CHACHA20-POLY1305';
+
+const VERSION = { minVersion: 'TLSv1.2', maxVersion: 'TLSv1.2' } as const;
+
+/** TLS asks for a name of the key, but the id was said before. */
+const IDENTITY = 'link';
+
+let context: SecureContext | undefined;
+
+/** One for all. No session is ever resumed: that would need no key of the present link. */
+const secureContext = (): SecureContext =>
+  (context ??= createSecureContext({
+    ...VERSION,
+    ciphers: CIPHER,
+    // Without this, Node reads all authorities of the world.
+    ca: [],
+    secureOptions: constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION,
+  }));
+
+/** Rejects when there is no connection, or when the signal aborts. */
+export async function dialChannel(
+  at: { readonly host: string; readonly port: number },
+  { id, key }: ExpressKeys,
+  signal: AbortSignal,
+): Promise<Socket> {
+  const socket = connect({ ...at, noDelay: true });
+  const abort = (): void => void socket.destroy();
+  signal.addEventListener('abort', abort);
+  try {
+    await settled(socket, 'connect');
+    socket.write(Buffer.concat([Buffer.of(EXPRESS_BYTE), id]));
+    const secured = connectTls({
+      socket,
+      secureContext: secureContext(),
+      pskCallback: () => ({ psk: key, identity: IDENTITY }),
+      // There are no certificates.
+      checkServerIdentity: () => undefined,
+    });
+    await settled(secured, 'secureConnect');
+    return secured;
+  } catch (error) {
+    socket.destroy();
+    throw error;
+  } finally {
+    signal.removeEventListener('abort', abort);
+  }
+}
+
+/** Takes a connection that has said its id. Rejects when the other side does not have the key. */
+export async function acceptChannel(socket: Socket, key: Uint8Array): Promise<Socket> {
+  socket.setNoDelay(true);
+  // Node's types know the key only where a server of its own listens.
+  const options: TLSSocketOptions & Pick<TlsOptions, 'pskCallback'> = {
+    isServer: true,
+    secureContext: secureContext(),
+    pskCallback: () => key,
+  };
+  const secured = new TLSSocket(socket, options);
+  await settled(secured, 'secure');
+  return secured;
+}
+
+/** Resolves with the event, and rejects when the socket closes before. */
+async function settled(socket: Socket, event: string): Promise<void> {
+  await new Promise<void>((resolve, reject) => {
+    let why = 'closed by the other side';
+    socket.on('error', (error) => (why = error.message));
+    socket.once(event, resolve);
+    socket.once('close', () => reject(new SkeinError('unavailable', why)));
+  });
+}

@@ -1,0 +1,301 @@
+// The ties of one peer: a voter keeps a link to each other zone, and all others reach zones through their voters.
+//
+//   this peer --own link--> zone
+//   this peer --mesh--> a peer of this zone with a link --> zone
+
+import type { Duplex } from 'node:stream';
+import { z } from 'zod';
+import { failed, SkeinError } from '../../runtime/index.ts';
+import type { Clock, Logger, Random, Result, Timer } from '../../runtime/index.ts';
+import { formatHostPort } from '../links/host-port.ts';
+import type { Member, Mesh } from '../mesh.ts';
+import { joinStreams } from './joined-streams.ts';
+import type { GuestHandlers, GuestTransport, KnownZone } from './remote-transport.ts';
+import { agesOf, heardFrom, isHeardIn, NOTHING_HEARD, SILENT_AFTER_MS } from './reachability.ts';
+import { ownNews } from './own-status.ts';
+import type { OwnState } from './own-status.ts';
+import { talkOver } from './message-stream.ts';
+import { ANY_ZONE, createTieDialling } from './link-dialling.ts';
+import { createTie } from './federation-link.ts';
+import type { Tie } from './federation-link.ts';
+import { TIE_SERVICES } from './federation.ts';
+import type { Ties, TieService, ZoneNews, ZoneSight } from './federation.ts';
+import { toldTies } from './published-reachability.ts';
+
+const LOOK_EVERY_MS = 1_000;
+/** The protocol between peers of one zone. */
+const PASS_ON = 'tie';
+
+export interface FederationAddressing {
+  /** `host:port` through which this zone was federated. It is dialled while the charter lacks it and a zone is unreachable. */
+  readonly seed?: string | undefined;
+  /** The mesh port, which 1:1 NAT keeps. Undefined if the peer announces its addresses explicitly. */
+  readonly port?: number | undefined;
+}
+
+export interface TiesOptions extends FederationAddressing {
+  readonly guests: GuestTransport;
+  readonly mesh: Pick<
+    Mesh,
+    'self' | 'members' | 'onMember' | 'setFacts' | 'openStream' | 'handleStream'
+  >;
+  /** The other zones of the charter. */
+  readonly others: () => readonly KnownZone[];
+  /** Called when the charter or this zone's voters have changed. Returns a function that stops it. */
+  readonly onOthers: (changed: () => void) => () => void;
+  /** Undefined while this zone is tied to none. */
+  readonly own: () => OwnState | undefined;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Logger;
+}
+
+const passedOn = z.object({
+  zone: z.string().max(253),
+  service: z.enum(TIE_SERVICES),
+  header: z.unknown(),
+});
+
+type Handler = Parameters<Ties['handle']>[1];
+
+export function createTies(options: TiesOptions): Ties & { readonly stop: () => void } {
+  const { guests, mesh, clock, random, log, seed } = options;
+  const ties = new Map<string, Tie>();
+  const news = new Map<string, ZoneNews>();
+  const handlers = new Map<TieService, Handler>();
+  const listeners = new Set<() => void>();
+  let hearing = NOTHING_HEARD;
+  let sights: readonly ZoneSight[] = [];
+  let timer: Timer | undefined;
+  let isStopped = false;
+
+  const isVoter = (): boolean => options.own()?.voters.includes(mesh.self) === true;
+  const tiesTo = (zone: string): readonly Tie[] =>
+    [...ties.values()]
+      .filter(({ link }) => link.zone === zone)
+      .sort((a, b) => (a.roundTripMs() ?? Infinity) - (b.roundTripMs() ?? Infinity));
+  const addressesOf = (zone: string): readonly string[] => {
+    const known = options.others().find(({ name }) => name === zone)?.addresses ?? [];
+    return [...new Set([...(news.get(zone)?.addresses ?? []), ...known])];
+  };
+  const observedAddress = (zone: string): string | undefined => {
+    if (options.port === undefined) return undefined;
+    const [observed] = [...ties.values()].flatMap(
+      (tie) => (tie.link.zone === zone && tie.observed()) || [],
+    );
+    return observed && formatHostPort({ host: observed.host, port: observed.port ?? options.port });
+  };
+  const needsSeed = (): boolean => {
+    const others = options.others();
+    const isKnown = others.some(({ addresses }) => seed === undefined || addresses.includes(seed));
+    const isLinked = [...ties.values()].some(
+      ({ link: { remote } }) =>
+        remote?.port !== undefined &&
+        formatHostPort({ host: remote.host, port: remote.port }) === seed,
+    );
+    return !isKnown && !isLinked && others.some(({ name }) => tiesTo(name).length === 0);
+  };
+  const dialling = createTieDialling({
+    guests,
+    clock,
+    random,
+    unreachable: (zone, why) =>
+      log.warn('cannot connect to another zone; trying again', { zone, why }),
+    isWanted: (zone) => isVoter() && (zone === ANY_ZONE ? needsSeed() : tiesTo(zone).length === 0),
+    addresses: (zone) => (zone === ANY_ZONE ? [seed!] : addressesOf(zone)),
+    relays: (zone) => {
+      const nowMs = clock.monotonicMs();
+      const isHeard = nowMs - (hearing.indirectly.get(zone) ?? -Infinity) < SILENT_AFTER_MS;
+      const links = isHeard ? [...ties.values()].map(({ link }) => link) : [];
+      return links.filter((link) => link.zone !== zone && !link.isRelayed);
+    },
+  });
+
+  /** Living peers of this zone that say that they hear the other one, the nearest first. */
+  const matesWith = (zone: string): readonly Member[] =>
+    mesh
+      .members()
+      .filter(({ peer, status, facts }) => {
+        const isThere = facts.ties?.[zone] !== undefined;
+        return peer !== mesh.self && status === 'alive' && isThere;
+      })
+      .sort((a, b) => nearness(a, zone) - nearness(b, zone));
+
+  const sightOf = ({ name }: KnownZone, nowMs: number): ZoneSight => {
+    const mates = matesWith(name);
+    const isHeard = isHeardIn(hearing, name, nowMs) || mates.length > 0;
+    const before = sights.find((sight) => sight.name === name);
+    const isSame = before?.isHeard === isHeard;
+    const told = mates.flatMap(({ facts }) => facts.ties?.[name]?.news ?? [])[0];
+    return {
+      name,
+      isHeard,
+      sinceMs: isSame ? before.sinceMs : nowMs,
+      news: tiesTo(name).length > 0 ? news.get(name) : (told ?? news.get(name)),
+      roundTripMs: tiesTo(name)[0]?.roundTripMs() ?? mates[0]?.facts.ties?.[name]?.roundTripMs,
+    };
+  };
+
+  /** What the other peers of this zone know through this one. */
+  const publish = toldTies((told) => mesh.setFacts({ ties: told }));
+
+  const look = (): void => {
+    if (isStopped) return;
+    const nowMs = clock.monotonicMs();
+    const others = options.others();
+    const next = others.map((zone) => sightOf(zone, nowMs));
+    const isChanged =
+      next.length !== sights.length ||
+      next.some(({ name, isHeard }, i) => {
+        const before = sights[i];
+        return before?.name !== name || before.isHeard !== isHeard;
+      });
+    sights = next;
+    publish(
+      others
+        .filter(({ name }) => ties.size > 0 && isHeardIn(hearing, name, nowMs))
+        .map(({ name }) => ({
+          name,
+          roundTripMs: tiesTo(name)[0]?.roundTripMs(),
+          news: news.get(name),
+          observedAddress: observedAddress(name),
+        })),
+    );
+    if (isChanged) for (const told of listeners) told();
+    dialling.look([...others.map(({ name }) => name), ANY_ZONE]);
+    // What was heard over a tie that is gone has to age.
+    const isFading = others.some(({ name }) => isHeardIn(hearing, name, nowMs));
+    const isBusy = others.length > 0 && (isVoter() || ties.size > 0 || isFading);
+    if (isBusy && timer === undefined) {
+      timer = clock.setTimer(LOOK_EVERY_MS, () => {
+        timer = undefined;
+        look();
+      });
+    }
+  };
+
+  const allNews = (): readonly ZoneNews[] => {
+    const own = options.own();
+    if (own === undefined) return [];
+    const heard = [...news.values()].filter(({ zone }) => tiesTo(zone).length > 0);
+    return [ownNews(mesh.members(), own), ...heard];
+  };
+
+  const take = (from: string, said: readonly ZoneNews[]): void => {
+    // A zone that this peer hears itself is believed before all others that speak of it.
+    for (const one of said) {
+      if (one.zone === from || tiesTo(one.zone).length === 0) news.set(one.zone, one);
+    }
+  };
+
+  const key = ({ zone, peer }: { readonly zone: string; readonly peer: string }): string =>
+    `${zone} ${peer}`;
+  const guestHandlers: GuestHandlers = {
+    zones: options.others,
+    up: (link) => {
+      const tie = createTie({
+        link,
+        clock,
+        log,
+        ages: () => agesOf(hearing, clock.monotonicMs()),
+        news: allNews,
+        heard: (said) => {
+          take(link.zone, said.news);
+          const wasHeard = isHeardIn(hearing, link.zone, clock.monotonicMs());
+          hearing = heardFrom(hearing, link.zone, said.ages, clock.monotonicMs());
+          if (!wasHeard) look();
+        },
+      });
+      ties.get(key(link))?.stop();
+      ties.set(key(link), tie);
+      look();
+    },
+    down: (link) => {
+      const tie = ties.get(key(link));
+      if (tie?.link !== link) return;
+      tie.stop();
+      ties.delete(key(link));
+      look();
+    },
+    stream: (link, service, header, stream) => {
+      if (service === 'news') ties.get(key(link))?.listen(talkOver(stream));
+      else handle(link.zone, service, header, stream);
+    },
+  };
+
+  const handle = (from: string, service: string, header: unknown, stream: Duplex): void => {
+    const handler = handlers.get(service as TieService);
+    if (handler !== undefined) handler(from, header, stream);
+    else stream.destroy(new SkeinError('unsupported', `no ${service} for other zones here`));
+  };
+
+  const openDirectly = async (
+    zone: string,
+    service: TieService,
+    header: unknown,
+  ): Promise<Result<Duplex>> => {
+    let outcome = silent(zone);
+    for (const { link } of tiesTo(zone)) {
+      outcome = await link.open(service, header);
+      if (outcome.ok) return outcome;
+    }
+    return outcome;
+  };
+
+  const open: Ties['open'] = async (zone, service, header) => {
+    if (!options.others().some(({ name }) => name === zone)) {
+      return failed(new SkeinError('not-found', `this zone is tied to none that is named ${zone}`));
+    }
+    let outcome = await openDirectly(zone, service, header);
+    for (const { peer } of outcome.ok ? [] : matesWith(zone)) {
+      outcome = await mesh.openStream(peer, PASS_ON, { zone, service, header });
+      if (outcome.ok) return outcome;
+    }
+    return outcome;
+  };
+
+  const stops = [
+    options.onOthers(look),
+    mesh.onMember((event) => {
+      if (event.type === 'status' || event.keys.includes('ties')) look();
+    }),
+    mesh.handleStream(PASS_ON, (_mate, asked, stream) => {
+      const read = passedOn.safeParse(asked);
+      if (!read.success) return void stream.destroy(new SkeinError('corrupt', read.error.message));
+      const { zone, service, header } = read.data;
+      void openDirectly(zone, service, header).then((opened) => {
+        if (opened.ok) joinStreams(stream, opened.value);
+        else stream.destroy(opened.error);
+      });
+    }),
+  ];
+  guests.start(guestHandlers);
+  look();
+
+  return {
+    zones: () => sights,
+    onZones: (changed) => {
+      listeners.add(changed);
+      return () => void listeners.delete(changed);
+    },
+    open,
+    handle: (service, handler) => {
+      handlers.set(service, handler);
+      return () => void handlers.delete(service);
+    },
+    stop: () => {
+      isStopped = true;
+      timer?.cancel();
+      dialling.stop();
+      for (const stop of stops) stop();
+      for (const tie of ties.values()) tie.stop();
+      guests.stop();
+    },
+  };
+}
+
+const nearness = ({ facts }: Member, zone: string): number =>
+  facts.ties?.[zone]?.roundTripMs ?? Infinity;
+
+const silent = (zone: string): Result<Duplex> =>
+  failed(new SkeinError('unavailable', `zone ${zone} does not answer`, { zone }));

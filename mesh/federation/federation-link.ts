@@ -1,0 +1,139 @@
+// The talk over one link to another zone: both sides say each second that they are there, and what is new.
+//
+//   word --> | <-- word      each carries the moment of the last one heard, so both know the round trip
+//   nothing for 6 s: the link is dead, whatever TCP believes
+
+import { z } from 'zod';
+import type { Clock, Logger, Timer } from '../../runtime/index.ts';
+import type { GuestLink, ObservedAddress } from './remote-transport.ts';
+import { talkOver } from './message-stream.ts';
+import type { Talk } from './message-stream.ts';
+import { NEWS_LIMIT, zoneNews } from './status-values.ts';
+import type { ZoneNews } from './federation.ts';
+
+const WORD_EVERY_MS = 1_000;
+const DEAD_AFTER_MS = 6_000;
+
+interface Word {
+  readonly sentMs: number;
+  /** The last moment that the other side sent, and how long that was held here. */
+  readonly echo?: { readonly sentMs: number; readonly heldMs: number } | undefined;
+  /** How long ago the speaker heard other zones itself. */
+  readonly ages: Readonly<Record<string, number>>;
+  /** Its own news first, then those of zones that it hears; only what changed since the last word. */
+  readonly news: readonly ZoneNews[];
+  /** In the first message: the address at which the sender sees the receiver. Release 0.2.0 neither sends nor reads it. */
+  readonly observed?: ObservedAddress | undefined;
+}
+
+const word = z.object({
+  sentMs: z.number(),
+  echo: z.object({ sentMs: z.number(), heldMs: z.number().nonnegative() }).optional(),
+  ages: z.record(z.string().max(253), z.number().nonnegative()),
+  news: z.array(zoneNews).max(NEWS_LIMIT),
+  observed: z
+    .object({
+      host: z.string().regex(/^[\w.:-]{1,253}$/),
+      port: z.number().int().min(1).max(65_535).optional(),
+    })
+    .optional()
+    .catch(undefined),
+}) satisfies z.ZodType<Word>;
+
+export interface TieOptions {
+  readonly link: GuestLink;
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly ages: () => Record<string, number>;
+  /** All news that this peer may pass on, its own zone's first. */
+  readonly news: () => readonly ZoneNews[];
+  readonly heard: (said: Pick<Word, 'ages' | 'news'>) => void;
+}
+
+export interface Tie {
+  readonly link: GuestLink;
+  /** Undefined until both sides have spoken. */
+  readonly roundTripMs: () => number | undefined;
+  /** This peer's address as the other side sees it, which differs from its own behind NAT. */
+  readonly observed: () => ObservedAddress | undefined;
+  /** Hears the other side over a stream that it has opened. */
+  readonly listen: (talk: Talk) => void;
+  readonly stop: () => void;
+}
+
+export function createTie(options: TieOptions): Tie {
+  const { link, clock, log } = options;
+  /** The news as the other side has them, as text. */
+  const told = new Map<string, string>();
+  let roundTripMs: number | undefined;
+  let last: { readonly sentMs: number; readonly atMs: number } | undefined;
+  let observed: ObservedAddress | undefined;
+  let unsent = link.remote;
+  let aliveMs = clock.monotonicMs();
+  let timer: Timer | undefined;
+  let isStopped = false;
+  /** The other side has not taken the last word yet; no more are piled up. */
+  let isSaying = false;
+
+  const nextWord = (nowMs: number): Word => {
+    const news = options.news().filter((one) => told.get(one.zone) !== JSON.stringify(one));
+    for (const one of news) told.set(one.zone, JSON.stringify(one));
+    const echo = last && { sentMs: last.sentMs, heldMs: nowMs - last.atMs };
+    const first = unsent && { observed: unsent };
+    unsent = undefined;
+    return { sentMs: nowMs, ...(echo && { echo }), ...first, ages: options.ages(), news };
+  };
+
+  const speak = (talk: Talk): void => {
+    if (isStopped) return;
+    const nowMs = clock.monotonicMs();
+    if (nowMs - aliveMs > DEAD_AFTER_MS) {
+      log.info('a tie is silent, and closed', { zone: link.zone, peer: link.peer });
+      link.close();
+      return;
+    }
+    if (!isSaying) {
+      isSaying = true;
+      talk
+        .say(nextWord(nowMs))
+        .catch(() => undefined)
+        .finally(() => (isSaying = false));
+    }
+    timer = clock.setTimer(WORD_EVERY_MS, () => speak(talk));
+  };
+
+  const begin = async (): Promise<void> => {
+    const opened = await link.open('news', {});
+    if (opened.ok) speak(talkOver(opened.value));
+    else link.close();
+  };
+  void begin();
+
+  return {
+    link,
+    roundTripMs: () => roundTripMs,
+    observed: () => observed,
+    listen: (talk) => {
+      const hear = async (): Promise<void> => {
+        for await (const said of talk.hear(word)) {
+          if (isStopped) return;
+          aliveMs = clock.monotonicMs();
+          last = { sentMs: said.sentMs, atMs: aliveMs };
+          observed ??= said.observed;
+          if (said.echo !== undefined) {
+            roundTripMs = Math.max(0, aliveMs - said.echo.sentMs - said.echo.heldMs);
+          }
+          options.heard(said);
+        }
+      };
+      hear().catch((error: unknown) => {
+        log.debug('a tie broke off', { zone: link.zone, why: String(error) });
+        link.close();
+      });
+    },
+    stop: () => {
+      isStopped = true;
+      timer?.cancel();
+    },
+  };
+}

@@ -1,0 +1,89 @@
+// Which zones a voter dials, and when again: each zone to which it has no link, at addresses in random order.
+
+import { shuffled } from '../../runtime/index.ts';
+import type { Clock, Random, Timer } from '../../runtime/index.ts';
+import type { GuestLink, GuestTransport } from './remote-transport.ts';
+
+const FIRST_PAUSE_MS = 300;
+/** The pause after the fourth failure in a row. */
+const REPORTED_PAUSE_MS = FIRST_PAUSE_MS * 8;
+const LONGEST_PAUSE_MS = 10_000;
+
+/** In place of a zone's name: whichever zone answers at the addresses. */
+export const ANY_ZONE = '';
+
+export interface TieDiallingOptions {
+  readonly guests: Pick<GuestTransport, 'dial' | 'dialThrough'>;
+  readonly clock: Clock;
+  readonly random: Random;
+  /** Whether this peer wants a link to that zone now. */
+  readonly isWanted: (zone: string) => boolean;
+  /** Where peers of that zone may be. */
+  readonly addresses: (zone: string) => readonly string[];
+  /** Direct links to third zones, through which that zone may be reached. */
+  readonly relays: (zone: string) => readonly GuestLink[];
+  /** Called once when dialling a zone has kept failing. */
+  readonly unreachable: (zone: string, why: string) => void;
+}
+
+export interface TieDialling {
+  /** Call this when a link may have become wanted. */
+  readonly look: (zones: readonly string[]) => void;
+  readonly stop: () => void;
+}
+
+export function createTieDialling(options: TieDiallingOptions): TieDialling {
+  const { guests, clock, random, isWanted, addresses, relays } = options;
+  const pauses = new Map<string, number>();
+  /** Zones that are being dialled, or wait for the next try. */
+  const busy = new Map<string, Timer | undefined>();
+  let isStopped = false;
+
+  /** Returns why the zone was not reached; undefined if it was. */
+  const reach = async (zone: string): Promise<string | undefined> => {
+    const places = shuffled(random, addresses(zone));
+    const wanted = zone === ANY_ZONE ? undefined : zone;
+    const dialled = places.length > 0 ? await guests.dial(wanted, places) : undefined;
+    if (dialled?.ok === true) return undefined;
+    for (const relay of shuffled(random, relays(zone))) {
+      if (!isWanted(zone)) return undefined;
+      if ((await guests.dialThrough(relay, zone)).ok) return undefined;
+    }
+    return dialled?.error.message ?? 'it has published no address, so it has to dial this zone';
+  };
+
+  const dial = async (zone: string): Promise<void> => {
+    const why = await reach(zone);
+    if (why === undefined) pauses.delete(zone);
+    if (isStopped) return;
+    const pauseMs = pauses.get(zone) ?? FIRST_PAUSE_MS;
+    if (why !== undefined && pauseMs === REPORTED_PAUSE_MS && zone !== ANY_ZONE)
+      options.unreachable(zone, why);
+    pauses.set(zone, Math.min(LONGEST_PAUSE_MS, pauseMs * 2));
+    const again = clock.setTimer(pauseMs * (0.5 + random.float()), () => {
+      busy.delete(zone);
+      look([zone]);
+    });
+    busy.set(zone, again);
+  };
+
+  const look = (zones: readonly string[]): void => {
+    for (const zone of zones) {
+      if (isStopped || busy.has(zone)) continue;
+      if (!isWanted(zone)) {
+        pauses.delete(zone);
+        continue;
+      }
+      busy.set(zone, undefined);
+      void dial(zone);
+    }
+  };
+
+  return {
+    look,
+    stop: () => {
+      isStopped = true;
+      for (const timer of busy.values()) timer?.cancel();
+    },
+  };
+}

@@ -1,0 +1,46 @@
+// Decides whether a peer speaks for another zone: its certificate must be signed by the key that the charter names. Pure.
+
+import { failed, ok, SkeinError } from '../../runtime/index.ts';
+import type { Result } from '../../runtime/index.ts';
+import { checkCertificate, readUnproven } from '../identity/membership-certificate.ts';
+import type { Verify } from '../identity/membership-certificate.ts';
+import type { PeerId } from '../transport.ts';
+import type { KnownZone } from './remote-transport.ts';
+
+/** How long a pass holds: clocks of two zones may differ by as much. */
+export const PASS_LIFE_MS = 86_400_000;
+
+export interface GuestTerms {
+  /** The peer id that the connection has proved. */
+  readonly peer: PeerId;
+  readonly zones: readonly KnownZone[];
+  readonly wallMs: number;
+}
+
+/** Errors: unauthorized (of no zone of the charter, or not signed by its key), corrupt, unsupported. */
+export function judgeGuest(
+  certificate: Uint8Array,
+  { peer, zones, wallMs }: GuestTerms,
+  verify: Verify,
+): Result<KnownZone> {
+  const shown = readUnproven(certificate);
+  if (!shown.ok) return shown;
+  const { cluster } = shown.value.claims;
+  const zone = zones.find((one) => one.cluster === cluster);
+  if (zone === undefined) {
+    const sentence = `peer ${peer} belongs to ${cluster}, which is no zone of this charter`;
+    return failed(new SkeinError('unauthorized', sentence));
+  }
+  const { notBefore, notAfter } = shown.value.claims;
+  if (notAfter - notBefore > PASS_LIFE_MS) {
+    const sentence = `peer ${peer} shows a certificate of a member, and no pass: another peer of ${zone.name} has the keys for one`;
+    return failed(new SkeinError('unauthorized', sentence));
+  }
+  let refusal: Result<never> | undefined;
+  for (const authorityKey of zone.membershipKeys) {
+    const proven = checkCertificate(certificate, { authorityKey, peer, wallMs }, verify);
+    if (proven.ok) return ok(zone);
+    refusal ??= proven;
+  }
+  return refusal ?? failed(new SkeinError('unauthorized', `zone ${zone.name} has no keys`));
+}

@@ -1,0 +1,15 @@
+// The ties of a peer that can reach no other zone.
+
+import { failed, SkeinError } from '../../runtime/index.ts';
+import type { Ties } from './federation.ts';
+
+export const untied: Ties & { readonly stop: () => void } = {
+  zones: () => [],
+  onZones: () => () => undefined,
+  open: (zone) =>
+    Promise.resolve(
+      failed(new SkeinError('not-found', `this zone is tied to none, ${zone} neither`)),
+    ),
+  handle: () => () => undefined,
+  stop: () => undefined,
+};

@@ -1,0 +1,30 @@
+// Join tokens as key pairs: the bearer signs with the secret; the log keeps only the public half, which lets nobody in.
+
+import { sha256, signEd25519, signingKeyFrom, verifyEd25519 } from './ed25519-signer.ts';
+import type { SigningKey } from './ed25519-signer.ts';
+import { joinProofBytes, tieProofBytes } from './join-transcript.ts';
+import type { JoinWish, TieWish } from './join-transcript.ts';
+import type { JoinRequest } from './membership-authority.ts';
+import type { TieRequest } from './federation-request.ts';
+
+/** Separates this key from all others that are derived from a secret. */
+const DOMAIN = Buffer.from('skein join token 1\0', 'utf8');
+
+/** Derives the key pair from a token's secret. It is as hard to guess as the secret: 16 random bytes. */
+export const tokenKey = (secret: Uint8Array): SigningKey =>
+  signingKeyFrom(sha256(Buffer.concat([DOMAIN, secret])));
+
+/** Signs `joinProofBytes` with the token's key (Ed25519). */
+export const proveJoin = (secret: Uint8Array, transcript: Uint8Array, wish: JoinWish): Uint8Array =>
+  signEd25519(tokenKey(secret).seed, joinProofBytes(transcript, wish));
+
+/** The same for a zone that wants to be tied. */
+export const proveTie = (secret: Uint8Array, transcript: Uint8Array, wish: TieWish): Uint8Array =>
+  signEd25519(tokenKey(secret).seed, tieProofBytes(transcript, wish));
+
+export const isTieProven = (publicKey: Uint8Array, request: TieRequest): boolean =>
+  verifyEd25519(publicKey, tieProofBytes(request.transcript, request), request.proof);
+
+/** Checks that the joiner holds the token of this public key, and signed exactly this request in this handshake. */
+export const isJoinProven = (publicKey: Uint8Array, request: JoinRequest): boolean =>
+  verifyEd25519(publicKey, joinProofBytes(request.transcript, request), request.proof);

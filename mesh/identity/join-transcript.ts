@@ -1,0 +1,50 @@
+// The bytes a joiner signs to prove that it knows the token's secret, now and to this acceptor of this cluster. Pure.
+
+import type { JoinRequest } from './membership-authority.ts';
+import type { TieRequest } from './federation-request.ts';
+import { lengthPrefixed } from './token.ts';
+import type { PeerId } from '../transport.ts';
+
+export const JOIN_PROTOCOL = '/skein/join/2';
+
+/** Each side adds random bytes, so that a recorded proof is useless later. */
+export const JOIN_NONCE_BYTES = 32;
+
+/** Both sides build the transcript from the handshake; it is never sent. */
+export function joinTranscript(parts: {
+  readonly authorityHash: Uint8Array;
+  readonly joiner: PeerId;
+  readonly acceptor: PeerId;
+  readonly joinerNonce: Uint8Array;
+  readonly acceptorNonce: Uint8Array;
+}): Uint8Array {
+  return lengthPrefixed([
+    Buffer.from(JOIN_PROTOCOL),
+    parts.authorityHash,
+    Buffer.from(parts.joiner),
+    Buffer.from(parts.acceptor),
+    parts.joinerNonce,
+    parts.acceptorNonce,
+  ]);
+}
+
+/** The fields of a join request that the proof protects from changes on the way. */
+export type JoinWish = Pick<
+  JoinRequest,
+  'name' | 'zone' | 'addresses' | 'servingRequest' | 'sealingKey'
+>;
+
+/**
+ * The bytes that the proof signs: the transcript and the request. By them the authority knows that the peer that
+ * forwarded the request changed neither keys nor names.
+ */
+export function joinProofBytes(transcript: Uint8Array, wish: JoinWish): Uint8Array {
+  const texts = [wish.name, wish.zone, wish.servingRequest, ...wish.addresses];
+  return lengthPrefixed([transcript, wish.sealingKey, ...texts.map((text) => Buffer.from(text))]);
+}
+
+export type TieWish = Pick<TieRequest, 'name' | 'entry'>;
+
+/** The same for a zone. The word keeps it apart from the request of a peer. */
+export const tieProofBytes = (transcript: Uint8Array, { name, entry }: TieWish): Uint8Array =>
+  lengthPrefixed([transcript, ...['tie', name, entry].map((text) => Buffer.from(text))]);

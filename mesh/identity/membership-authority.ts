@@ -1,0 +1,91 @@
+// The port through which the mesh asks the zone's log to admit peers: `actors/zone/pki/` implements it.
+
+import type { Result } from '../../runtime/index.ts';
+import type { PeerId } from '../transport.ts';
+import type { TieGrant, TieRequest } from './federation-request.ts';
+
+/** A joiner's request, after noise has proved that it holds the key of `peer`. */
+export interface JoinRequest {
+  readonly peer: PeerId;
+  readonly tokenId: string;
+  /** A signature over `joinProofBytes` with the token's key, see join-proof.ts. The secret itself is never sent. */
+  readonly proof: Uint8Array;
+  /**
+   * What the proof covers besides this request: the protocol's name, the authority's hash, both peer ids, and a nonce
+   * from each side.
+   */
+  readonly transcript: Uint8Array;
+  /** The name it wants for its Node. */
+  readonly name: string;
+  /** Empty for the zone that the token names. */
+  readonly zone: string;
+  readonly addresses: readonly string[];
+  /** A PKCS#10 request (PEM) for its serving certificate. */
+  readonly servingRequest: string;
+  /** The X25519 public key (raw, 32 bytes) to which secrets for this peer are encrypted. */
+  readonly sealingKey: Uint8Array;
+  /** The highest level of a zone that its program speaks. The first release says none. */
+  readonly level?: number | undefined;
+}
+
+/** All that a new member gets. It is public, and useless without the peer's own keys. */
+export interface JoinGrant {
+  readonly cluster: string;
+  readonly zone: string;
+  /** The signed membership certificate, as encoded by membership-certificate.ts. */
+  readonly membership: Uint8Array;
+  /** The PEM chain for its API, and below it the authority that signed it. */
+  readonly servingCertificate: string;
+  readonly apiAuthority: string;
+  /** Other peers and their last known addresses, to dial first. */
+  readonly peers: readonly { readonly peer: PeerId; readonly addresses: readonly string[] }[];
+}
+
+/**
+ * A peer's membership as this peer's replica of the log knows it. The log decides who is a member; a certificate only
+ * proves a key.
+ */
+export type Standing =
+  | 'member'
+  /** The membership was ended. */
+  | 'ended'
+  /** Not on the list, although this replica is up to date. */
+  | 'stranger'
+  /** This peer cannot tell, because it has no list or an outdated one. */
+  | 'unknown';
+
+/** A member's request for new certificates. */
+export interface RenewalWish {
+  readonly peer: PeerId;
+  /**
+   * Asks for a new serving certificate too: a PKCS#10 request (PEM), and the addresses of its API. Absent: only the
+   * membership is renewed.
+   */
+  readonly serving?: { readonly request: string; readonly addresses: readonly string[] };
+}
+
+export interface Renewal {
+  readonly membership: Uint8Array;
+  /** PEM; present when it was requested. */
+  readonly servingCertificate?: string;
+}
+
+export interface MembershipAuthority {
+  /**
+   * Checks the proof, counts a use of the token, and issues certificates. Errors: unauthorized, forbidden, invalid,
+   * conflict (the name is taken), unavailable.
+   */
+  readonly redeem: (request: JoinRequest) => Promise<Result<JoinGrant>>;
+  /**
+   * Checks the proof, counts a use of the token, and takes the zone into the charter. Errors: those of `redeem`, and
+   * unsupported in a zone that cannot be tied yet.
+   */
+  readonly redeemTie: (request: TieRequest) => Promise<Result<TieGrant>>;
+  /** Issues new certificates for a member. Errors: forbidden once its membership has ended, unavailable. */
+  readonly renew: (wish: RenewalWish) => Promise<Result<Renewal>>;
+  /**
+   * Looks up a peer whose certificate was issued at `certifiedAtMs`. A removed peer that joined again has a
+   * certificate that is later than its removal.
+   */
+  readonly standing: (peer: PeerId, certifiedAtMs: number) => Standing;
+}

@@ -1,0 +1,53 @@
+// Asks a peer at an address who it is, and makes no link: a member that moved is found where a person says it is.
+
+import { randomBytes } from 'node:crypto';
+import './promise-with-resolvers.ts';
+import { SkeinError } from '../../runtime/index.ts';
+import { verifyEd25519 } from '../identity/ed25519-signer.ts';
+import type { Identity } from '../identity/identity.ts';
+import { JOIN_NONCE_BYTES, JOIN_PROTOCOL } from '../identity/join-transcript.ts';
+import { checkBearer } from '../identity/membership-certificate.ts';
+import type { FoundMember } from '../links/found-member.ts';
+import { createFramedStream } from './framed-stream.ts';
+import { formatHostPort } from '../links/host-port.ts';
+import { parseHostPort, toMultiaddr } from './multiaddrs.ts';
+import { dialMember } from './token-handshake.ts';
+import { joinChallenge } from './join-messages.ts';
+import { createDialOnlyNode } from './node.ts';
+import { libp2pKey } from './peer-ids.ts';
+
+const ASK_DEADLINE_MS = 5_000;
+
+export interface WhoIsThere {
+  /** Host, host:port or a multiaddr. */
+  readonly address: string;
+  readonly identity: Identity;
+  /** Ed25519, raw: of the cluster that it must be a member of. */
+  readonly authorityKey: Uint8Array;
+}
+
+/**
+ * The first half of a join tells it: who would let others in shows its certificate. Rejects: invalid (address),
+ * unavailable (nobody there), unauthorized (of another cluster).
+ */
+export async function askWhoIsThere(question: WhoIsThere): Promise<FoundMember> {
+  const { identity, authorityKey } = question;
+  const signal = AbortSignal.timeout(ASK_DEADLINE_MS);
+  const where = parseHostPort(question.address);
+  const shown = formatHostPort(where);
+  const node = await createDialOnlyNode(libp2pKey(identity.signing));
+  try {
+    const connection = await dialMember(node, await toMultiaddr(where), shown, signal);
+    const stream = createFramedStream(await connection.newStream(JOIN_PROTOCOL, { signal }));
+    signal.addEventListener('abort', () => stream.abort(new Error('no answer in time')));
+    stream.write({ v: 1, nonce: randomBytes(JOIN_NONCE_BYTES) });
+    const answer = await stream.read(joinChallenge);
+    if ('refused' in answer) throw new SkeinError('unavailable', answer.refused.message);
+    const peer = connection.remotePeer.toString();
+    const read = checkBearer(answer.certificate, { authorityKey, peer }, verifyEd25519);
+    if (!read.ok) throw read.error;
+    return { peer, address: shown, startedMs: answer.startedMs };
+  } finally {
+    await node.stop();
+  }
+}

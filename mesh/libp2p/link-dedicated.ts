@@ -1,0 +1,36 @@
+// The log's lane of a link, which gets a connection of its own where both ends can make one: not over a relay.
+
+import type { Socket } from 'node:net';
+import type { SkeinError } from '../../runtime/index.ts';
+import { deriveExpressKeys } from '../dedicated/dedicated-keys.ts';
+import { createExpressLane } from '../dedicated/dedicated-lane.ts';
+import type { Attended, ExpressLinks } from '../dedicated/dedicated-links.ts';
+import type { PeerId } from '../transport.ts';
+import { fromMultiaddr } from './multiaddrs.ts';
+import { LANE_LIMIT_BYTES } from './lane.ts';
+import type { Lane } from './lane.ts';
+import type { Link } from './link.ts';
+
+export interface LinkExpressOptions {
+  readonly self: PeerId;
+  readonly express: ExpressLinks<Socket>;
+  readonly link: Link;
+  readonly stream: Lane;
+  readonly received: (frame: Uint8Array) => void;
+  readonly tellOver: (heard: number) => void;
+  readonly broken: (error: SkeinError) => void;
+}
+
+/** Undefined where the lane has only its stream. */
+export function openLinkExpress(options: LinkExpressOptions): Attended | undefined {
+  const { self, express, link } = options;
+  const { peer, terms, connection, via } = link;
+  if (!terms.hasExpress || via !== undefined) return undefined;
+  const own = { peer: self, secret: terms.own.secret };
+  const keys = deriveExpressKeys(own, { peer, secret: terms.other.secret });
+  // Who dialled the link knows an address that works.
+  const isDialler = connection.direction === 'outbound';
+  const at = isDialler ? fromMultiaddr(connection.remoteAddr) : undefined;
+  const lane = createExpressLane({ ...options, limitBytes: LANE_LIMIT_BYTES.log });
+  return express.attend({ peer, keys, at }, lane);
+}

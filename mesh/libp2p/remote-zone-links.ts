@@ -1,0 +1,253 @@
+// Links to peers of other zones, over the same port and node as those to members.
+//
+//   dialler --pass--> acceptor --pass--> dialler     both judged by the keys that the charter names
+//           <==== streams of the ties' services, opened by either side ====>
+
+import './promise-with-resolvers.ts';
+import type { Connection, IncomingStreamData, Stream } from '@libp2p/interface';
+import { z } from 'zod';
+import { abortWithin, asSkeinError, failed, ok, SkeinError } from '../../runtime/index.ts';
+import type { Clock, Logger, Result } from '../../runtime/index.ts';
+import { verifyEd25519 } from '../identity/ed25519-signer.ts';
+import { judgeGuest } from '../federation/remote-verification.ts';
+import type {
+  GuestHandlers,
+  GuestLink,
+  GuestTransport,
+  ObservedAddress,
+} from '../federation/remote-transport.ts';
+import type { AdmissionGate } from './connection-gate.ts';
+import { firstOpen, within } from './dial-race.ts';
+import { createFramedStream } from './framed-stream.ts';
+import { openHeaded, readHeaded } from './headed-stream.ts';
+import { fromMultiaddr, parseHostPort, toMultiaddr } from './multiaddrs.ts';
+import { admitMuxerOf } from './muxer-guard.ts';
+import { STREAMS_LIMIT } from './node.ts';
+import type { MemberNode } from './node.ts';
+import { createRelay } from './relay.ts';
+import type { Relay, RelayProtocols } from './relay.ts';
+import { cameThrough, relayOf } from './relayed-connection.ts';
+
+const HELLO_PROTOCOL = '/skein/guest/1';
+const SERVICE_PROTOCOL = '/skein/tie/1';
+
+/** The limit for a dial, and again for the handshake. */
+const DIAL_DEADLINE_MS = 5_000;
+
+/** Between zones; the target is named by its zone. */
+const RELAY_PROTOCOLS: RelayProtocols = ['/skein/tie-relay/1', '/skein/tie-relayed/1'];
+
+const hello = z.union([
+  // `zone` is the zone that the dialler wants. Release 0.2.0 neither sends nor reads it.
+  z.object({ pass: z.instanceof(Uint8Array), zone: z.string().max(63).optional() }),
+  z.object({ refused: z.string().max(1024) }),
+]);
+const request = z.object({ service: z.string().max(64), header: z.unknown() });
+
+export interface GuestsOptions {
+  /** Makes a pass for this peer; undefined while it does not hold its zone's signing keys. */
+  readonly pass?: () => Uint8Array | undefined;
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+export interface Guests extends GuestTransport {
+  /** Lets the node take guests in. Call it before the node starts. */
+  readonly attend: (node: MemberNode, gate: AdmissionGate) => Promise<void>;
+}
+
+function sourceOf({ remoteAddr }: Connection): ObservedAddress | undefined {
+  const source = relayOf(remoteAddr) === undefined ? fromMultiaddr(remoteAddr) : undefined;
+  // A socket that listens on `::` shows IPv4 clients as mapped addresses.
+  return source && { host: source.host.replace(/^::ffff:(?=\d+\.)/, '') };
+}
+
+export function createGuests({ pass, clock, log }: GuestsOptions): Guests {
+  const links = new Map<string, { readonly link: GuestLink; readonly connection: Connection }>();
+  const stopping = new AbortController();
+  let dialled = 0;
+  let handlers: GuestHandlers | undefined;
+  let house:
+    | { readonly node: MemberNode; readonly gate: AdmissionGate; readonly relay: Relay }
+    | undefined;
+
+  const directTo = (zone: string): Connection | undefined =>
+    [...links.values()].find(({ link }) => link.zone === zone && !link.isRelayed)?.connection;
+
+  /** Throws when this peer can make none. */
+  const ownPass = (): Uint8Array => {
+    const made = pass?.();
+    if (made !== undefined) return made;
+    throw new SkeinError('unavailable', 'this peer has no keys of its zone: ask one that votes');
+  };
+
+  /** Throws when it belongs to no other zone of the charter. */
+  const judge = (shown: Uint8Array, connection: Connection): string => {
+    const zones = handlers?.zones() ?? [];
+    const peer = connection.remotePeer.toString();
+    const judged = judgeGuest(shown, { peer, zones, wallMs: clock.wallMs() }, verifyEd25519);
+    if (!judged.ok) throw judged.error;
+    return judged.value.name;
+  };
+
+  const begin = (
+    connection: Connection,
+    zone: string,
+    stream: Stream,
+    remote: ObservedAddress | undefined,
+  ): GuestLink => {
+    house?.gate.receive(connection);
+    admitMuxerOf(stream);
+    const link: GuestLink = {
+      peer: connection.remotePeer.toString(),
+      zone,
+      isRelayed: relayOf(connection.remoteAddr) !== undefined,
+      remote,
+      open: (service, header) =>
+        openHeaded(connection, SERVICE_PROTOCOL, { service, header }, () => undefined),
+      close: () => connection.abort(new SkeinError('stopped', 'the tie is closed')),
+    };
+    links.set(connection.id, { link, connection });
+    handlers?.up(link);
+    return link;
+  };
+
+  const greet = async (
+    connection: Connection,
+    zone: string | undefined,
+    remote?: ObservedAddress,
+  ): Promise<GuestLink> => {
+    const signal = abortWithin(stopping.signal, DIAL_DEADLINE_MS);
+    try {
+      const stream = await connection.newStream(HELLO_PROTOCOL, { signal });
+      const framed = createFramedStream(stream);
+      signal.addEventListener('abort', () => framed.abort(new Error('handshake took too long')));
+      framed.write({ pass: ownPass(), ...(zone !== undefined && { zone }) });
+      const said = await framed.read(hello);
+      framed.end();
+      if ('refused' in said) throw new SkeinError('unauthorized', said.refused);
+      const found = judge(said.pass, connection);
+      if (found === (zone ?? found)) return begin(connection, found, stream, remote);
+      throw new SkeinError('unauthorized', `a peer of ${found} answers, not of ${zone}`);
+    } catch (error) {
+      connection.abort(asSkeinError(error));
+      throw error;
+    }
+  };
+
+  const onHello = async ({ connection, stream }: IncomingStreamData): Promise<void> => {
+    const framed = createFramedStream(stream);
+    try {
+      const said = await framed.read(hello);
+      if ('refused' in said) throw new SkeinError('corrupt', 'a refusal is no greeting');
+      const zone = judge(said.pass, connection);
+      // An address may be outdated or shared. Accepting would replace the working link to that peer with a doomed one.
+      if (handlers?.zones().some(({ name }) => name === said.zone) === true) {
+        throw new SkeinError('unauthorized', `this peer is not in zone ${said.zone}`);
+      }
+      framed.write({ pass: ownPass() });
+      framed.end();
+      begin(connection, zone, stream, sourceOf(connection));
+    } catch (error) {
+      const { message } = asSkeinError(error);
+      log.debug('a guest was refused', { peer: connection.remotePeer.toString(), why: message });
+      // The gate closes the connection when the refusal has had time to arrive.
+      framed.write({ refused: message.slice(0, 1024) });
+      framed.end();
+      house?.gate.dismiss(connection);
+    }
+  };
+
+  const onStream = async ({ connection, stream }: IncomingStreamData): Promise<void> => {
+    const link = links.get(connection.id)?.link;
+    if (link === undefined || handlers === undefined) {
+      throw new SkeinError('unauthorized', 'streams of ties are for peers of other zones');
+    }
+    const { header: asked, stream: bytes } = await readHeaded(
+      stream,
+      request,
+      clock,
+      () => undefined,
+    );
+    handlers.stream(link, asked.service, asked.header, bytes);
+  };
+
+  const handle =
+    (act: (data: IncomingStreamData) => Promise<void>) =>
+    (data: IncomingStreamData): void => {
+      act(data).catch((error: unknown) => {
+        const peer = data.connection.remotePeer.toString();
+        log.debug('a stream of a guest was refused', { peer, why: String(error) });
+        data.stream.abort(asSkeinError(error));
+      });
+    };
+
+  return {
+    attend: async (node, gate) => {
+      const relay = createRelay({
+        node,
+        log,
+        protocols: RELAY_PROTOCOLS,
+        direct: directTo,
+        isDirect: ({ id }) => links.get(id)?.link.isRelayed === false,
+        addressOf: (via) => cameThrough(via, (dialled += 1)),
+      });
+      await relay.start();
+      house = { node, gate, relay };
+      await node.handle(HELLO_PROTOCOL, handle(onHello), { maxInboundStreams: 1 });
+      await node.handle(SERVICE_PROTOCOL, handle(onStream), {
+        maxInboundStreams: STREAMS_LIMIT,
+        maxOutboundStreams: STREAMS_LIMIT,
+      });
+      node.addEventListener('connection:close', ({ detail: connection }) => {
+        const link = links.get(connection.id)?.link;
+        links.delete(connection.id);
+        if (link !== undefined) handlers?.down(link);
+      });
+    },
+    start: (given) => {
+      handlers = given;
+    },
+    dial: async (zone, addresses): Promise<Result<GuestLink>> => {
+      const node = house?.node;
+      if (node === undefined) return failed(new SkeinError('unavailable', 'this peer is starting'));
+      const why: string[] = [];
+      const won = await firstOpen<string, GuestLink>({
+        ways: addresses,
+        clock,
+        signal: stopping.signal,
+        attempt: async (address, signal) => {
+          const remote = parseHostPort(address);
+          const where = await toMultiaddr(remote);
+          const connection = await within(clock, signal, DIAL_DEADLINE_MS, (own) =>
+            node.services.wire.dial(where, own, () => undefined),
+          );
+          return await greet(connection, zone, remote);
+        },
+        failed: (address, error) => why.push(`${address}: ${asSkeinError(error).message}`),
+        late: (link) => link.close(),
+      });
+      if (won !== undefined) return ok(won.opened);
+      const sentence = `no peer of ${zone === undefined ? 'another zone' : `zone ${zone}`} answers: ${why.join('; ')}`;
+      return failed(new SkeinError('unavailable', sentence, zone === undefined ? {} : { zone }));
+    },
+    dialThrough: async ({ peer, zone: via }, zone) => {
+      const direct = [...links.values()].find(({ link }) => link.peer === peer)?.connection;
+      if (house === undefined || direct === undefined) {
+        return failed(new SkeinError('unavailable', `there is no link to ${via}`));
+      }
+      const { relay } = house;
+      try {
+        const signal = abortWithin(stopping.signal, DIAL_DEADLINE_MS);
+        return ok(await greet(await relay.dial(direct, zone, signal), zone));
+      } catch (error) {
+        return failed(asSkeinError(error));
+      }
+    },
+    stop: () => {
+      stopping.abort(new SkeinError('stopped', 'this peer stops'));
+      handlers = undefined;
+      for (const { link } of links.values()) link.close();
+    },
+  };
+}

@@ -1,0 +1,53 @@
+// A zone that gives a shared namespace to another one writes it no more, not even what was under way.
+
+import assert from 'node:assert/strict';
+import { charterKey, ownZoneKey } from '../../../../actors/objects/federation/charter.ts';
+import type { Charter } from '../../../../actors/objects/federation/charter.ts';
+import { givenKey } from '../../../../actors/objects/federation/home-zone.ts';
+import { createMemoryStore } from '../../objects/memory-store.ts';
+import { createFixture, pod } from '../api-fixture.ts';
+
+const entry = { cluster: 'c', membershipKey: '', apiAuthority: '', addresses: [] };
+const charter = (version: number): Charter => ({
+  epoch: 1,
+  version,
+  voters: ['paris'],
+  zones: { paris: entry, office: entry },
+  namespaces: { shop: { home: 'paris', term: 1 } },
+});
+
+describe('a shared namespace', () => {
+  it('takes no writes between being given away and the next charter', async () => {
+    const store = createMemoryStore();
+    const put = (key: string, value: string): void =>
+      void store.apply({ compare: [], success: [{ type: 'put', key, value }] });
+    const { json } = await createFixture({ store });
+    await json('POST', '/api/v1/namespaces', { metadata: { name: 'shop' } });
+    put(ownZoneKey, 'paris');
+    put(charterKey, JSON.stringify(charter(1)));
+    const create = async (name: string, plural = 'configmaps', object: object = {}) => {
+      const path = `/api/v1/namespaces/shop/${plural}`;
+      const answer = await json('POST', path, { ...object, metadata: { name } });
+      const { code, message } = answer as { code?: number; message?: string };
+      return code === undefined ? 'created' : `${code} ${message}`;
+    };
+    assert.equal(await create('a'), 'created');
+
+    const held = store.hold();
+    const underWay = create('b');
+    put(givenKey, JSON.stringify({ version: 1, namespaces: ['shop'] }));
+    held.release();
+    assert.match(
+      await underWay,
+      /^503 namespace shop is moving to another zone: nothing was changed/,
+    );
+    assert.match(await create('c'), /^503 /);
+    assert.equal(await create('own', 'pods', pod('own')), 'created');
+
+    put(charterKey, JSON.stringify(charter(2)));
+    assert.equal(await create('d'), 'created');
+    const { items } = await json('GET', '/api/v1/namespaces/shop/configmaps');
+    const names = (items as { metadata: { name: string } }[]).map(({ metadata }) => metadata.name);
+    assert.deepEqual(names, ['a', 'd']);
+  });
+});

@@ -1,0 +1,130 @@
+// Volumes that a machine brings for its pods: once for all of them, and away again whatever happened meanwhile.
+
+import assert from 'node:assert/strict';
+import { createBroughtVolumes } from '../../../../../actors/node/containers/volumes/attached-volumes.ts';
+import type {
+  BroughtRecord,
+  BroughtVolumes,
+} from '../../../../../actors/node/containers/volumes/attached-volumes.ts';
+import type {
+  AskedVolume,
+  VolumeBringer,
+} from '../../../../../actors/objects/storage/volume-attacher.ts';
+import { failed, ok, SkeinError } from '../../../../../runtime/index.ts';
+import type { Result } from '../../../../../runtime/index.ts';
+import { valueOf } from '../driver-compliance.ts';
+
+const ask = (podUid: string, handle: string, life = 'first'): AskedVolume => ({
+  pod: { metadata: { name: podUid, namespace: 'default', uid: podUid } },
+  name: 'data',
+  source: { name: 'data', csi: { driver: 'a', volumeAttributes: { handle, life } } },
+  isReadOnly: false,
+});
+
+describe('containers/volumes/brought-volumes', () => {
+  let calls: string[];
+  /** Calls that begin with it fail. */
+  let broken: string;
+  let kept: readonly BroughtRecord[];
+
+  const call = async <T>(text: string, value: T): Promise<Result<T>> => {
+    calls.push(text);
+    await Promise.resolve();
+    const isBroken = broken !== '' && text.startsWith(broken);
+    return isBroken ? failed(new SkeinError('unavailable', `${broken} hangs`)) : ok(value);
+  };
+  const bringer: VolumeBringer = {
+    name: 'test',
+    volumeFor: ({ source }) => {
+      const { handle = '', life = '' } = source.csi?.volumeAttributes ?? {};
+      return handle === '' ? undefined : ok({ id: handle, details: { life } });
+    },
+    bring: ({ id }) => call(`bring ${id}`, { path: `/v/${id}`, isOwned: false }),
+    takeAway: ({ id }) => call(`take away ${id}`, undefined),
+    perPod: {
+      open: ({ id }, { pod }) =>
+        call(`open ${id} ${pod.metadata?.uid}`, { path: `/p/${id}`, isOwned: false }),
+      close: ({ id }, { podUid }) => call(`close ${id} ${podUid}`, undefined),
+    },
+  };
+  const start = (): BroughtVolumes =>
+    createBroughtVolumes([bringer], {
+      read: () => Promise.resolve(ok(kept)),
+      write: (records) => {
+        kept = structuredClone(records);
+        return Promise.resolve(ok(undefined));
+      },
+    });
+  const open = async (volumes: BroughtVolumes, asked: AskedVolume) =>
+    volumes.open(valueOf(volumes.planFor(asked)!));
+
+  beforeEach(() => {
+    calls = [];
+    broken = '';
+    kept = [];
+  });
+
+  it('come once for all pods, and go with the last one', async () => {
+    const volumes = start();
+    const places = await Promise.all([open(volumes, ask('a', 'v')), open(volumes, ask('b', 'v'))]);
+    const place = { path: '/p/v', isOwned: false };
+    assert.deepEqual(places.map(valueOf), [place, place]);
+    valueOf(await open(volumes, ask('a', 'v')));
+    valueOf(await volumes.release('a'));
+    assert.deepEqual(valueOf(await volumes.pods()), ['b']);
+    valueOf(await volumes.release('b'));
+    valueOf(await volumes.release('b'));
+    const wanted = 'bring v, open v a, open v b, close v a, close v b, take away v';
+    assert.equal(calls.join(', '), wanted);
+    assert.deepEqual(kept, []);
+    assert.equal(volumes.planFor({ ...ask('a', 'v'), source: { name: 'data' } }), undefined);
+  });
+
+  it('are written down before they are brought, so that the next run of the peer takes them away', async () => {
+    broken = 'bring';
+    const failing = await open(start(), ask('a', 'v'));
+    assert.match(failing.ok ? '' : failing.error.message, /bring hangs/);
+    broken = '';
+    const next = start();
+    assert.deepEqual(valueOf(await next.pods()), ['a']);
+    valueOf(await next.release('a'));
+    assert.deepEqual(calls, ['bring v', 'close v a', 'take away v']);
+    assert.deepEqual(kept, []);
+  });
+
+  it('are brought again by a peer that starts again, since the machine may have, too', async () => {
+    valueOf(await open(start(), ask('a', 'v')));
+    valueOf(await open(start(), ask('a', 'v')));
+    assert.deepEqual(calls, ['bring v', 'open v a', 'bring v', 'open v a']);
+  });
+
+  it('stay written down until they are gone, and keep no other volume here', async () => {
+    const volumes = start();
+    valueOf(await open(volumes, ask('a', 'slow')));
+    valueOf(await open(volumes, { ...ask('a', 'quick'), name: 'other' }));
+    broken = 'take away slow';
+    assert.equal((await volumes.release('a')).ok, false);
+    assert.deepEqual(
+      kept.map(({ id }) => id),
+      ['slow'],
+    );
+    assert.deepEqual(valueOf(await volumes.pods()), ['a']);
+    broken = '';
+    valueOf(await volumes.release('a'));
+    assert.deepEqual(kept, []);
+  });
+
+  it('that are out of date go before they come again, once no other pod has them', async () => {
+    const volumes = start();
+    valueOf(await open(volumes, ask('old', 'v')));
+    const early = await open(volumes, ask('new', 'v', 'second'));
+    assert.match(early.ok ? '' : early.error.message, /still being taken away/);
+    valueOf(await volumes.release('old'));
+    valueOf(await open(volumes, ask('new', 'v', 'second')));
+    calls = [];
+    valueOf(await open(volumes, ask('new', 'v', 'third')));
+    assert.deepEqual(calls, [], 'what a pod has open stays');
+    valueOf(await open(start(), ask('new', 'v', 'third')));
+    assert.deepEqual(calls, ['close v new', 'take away v', 'bring v', 'open v new']);
+  });
+});

@@ -1,0 +1,173 @@
+// What the doctor makes of machines, and what it finds of this one.
+
+import { deepEqual, equal, match, ok } from 'node:assert/strict';
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { diagnose } from '../../../../actors/node/health/diagnosis.ts';
+import type { Examination } from '../../../../actors/node/health/examination.ts';
+import { machineSchema } from '../../../../actors/node/health/machine-survey.ts';
+import type { MachineSurvey } from '../../../../actors/node/health/machine-survey.ts';
+import { surveyMachine } from '../../../../actors/node/health/node-machine-survey.ts';
+import type { SurveyedPlace } from '../../../../actors/node/health/node-machine-survey.ts';
+
+const socket = '/run/containerd/containerd.sock';
+
+/** A machine that can run containers. */
+const good: MachineSurvey = {
+  engines: ['cri', 'process'],
+  sockets: [{ path: socket, answers: true }],
+  networks: { directory: '/etc/cni/net.d', configurations: 1, programs: '/opt/cni/bin' },
+  controllers: ['cpuset', 'cpu', 'io', 'memory', 'pids'],
+  forwards: true,
+  outgoingPorts: [32_768, 60_999],
+  syncMs: 1,
+  openFiles: { used: 100, most: 1_048_576 },
+};
+
+const findings = (
+  machine: MachineSurvey,
+  waiting: Examination['waiting'] = [],
+): readonly string[] => {
+  const peer = {
+    peer: 'a',
+    name: 'p1',
+    version: '1',
+    wallMs: 0,
+    addresses: [],
+    direct: 0,
+    relayed: 0,
+    crooked: [],
+    omitted: 0,
+    datagrams: 0,
+    noDatagrams: [],
+    aheadMs: 0,
+    inexactMs: 0,
+    machine,
+  };
+  const examination = { peers: [peer], silent: [], dead: [], nameOf: () => 'p1', waiting };
+  return diagnose(examination).findings.map(({ severity, sentence, remedy }) => {
+    ok(remedy !== undefined, `${sentence}: says what to do`);
+    return `${severity}: ${sentence}`;
+  });
+};
+
+const place = (directory: string): SurveyedPlace => ({
+  directory,
+  sockets: [],
+  ports: [],
+  memoryBytes: 1 << 30,
+});
+
+describe('a diagnosis of machines', () => {
+  it('has nothing to say of a good one, of a witness, and of one that tells nothing', () => {
+    deepEqual(findings(good), []);
+    deepEqual(
+      findings({ ...good, engines: [], sockets: [], controllers: [], forwards: false }),
+      [],
+    );
+    deepEqual(findings({ engines: [], sockets: [] }), []);
+  });
+
+  it('says why pods reach no Services', () => {
+    deepEqual(findings({ ...good, serviceRange: 'this peer is not root' }), [
+      'fault: pods of p1 reach Services neither by cluster address nor by name: this peer is not root',
+    ]);
+    deepEqual(findings({ ...good, podRange: '10.244.3.0/24 (eth1) is a part of 10.244.0.0/16' }), [
+      'fault: p1 does not reach all pods of other machines: 10.244.3.0/24 (eth1) is a part of 10.244.0.0/16',
+    ]);
+  });
+
+  it('names an engine that is silent, and one that nobody uses', () => {
+    deepEqual(findings({ ...good, sockets: [{ path: socket, answers: false }] }), [
+      `fault: the container engine of p1 does not answer at ${socket}: its pods cannot be started or ended`,
+    ]);
+    match(findings({ ...good, sockets: [] })[0]!, /^fault: p1 finds no socket/);
+    match(findings({ ...good, engines: ['process'] })[0]!, /^note: p1 runs pods as processes/);
+  });
+
+  it('does not call a service healthy that runs processes for want of an engine', () => {
+    const without = (isService: boolean): readonly string[] =>
+      findings({ engines: ['process'], sockets: [], noEngine: { why: 'none runs', isService } });
+    const sentence = 'p1 cannot run images, because it has no container engine: none runs';
+    deepEqual([...without(true), ...without(false)], [`fault: ${sentence}`, `note: ${sentence}`]);
+  });
+
+  it('names all that keeps pods from a network', () => {
+    const networks = { directory: '/etc/cni/net.d', configurations: 0 };
+    const lone = { ...good, networks, forwards: false, podNetwork: 'this node has no range' };
+    deepEqual(findings(lone), [
+      'fault: pods of p1 wait for a network: this node has no range',
+      'fault: p1 has no CNI programs: pods get no address',
+    ]);
+    deepEqual(findings({ ...good, forwards: false }), [
+      'fault: the kernel of p1 does not forward packets: its pods reach nobody elsewhere',
+    ]);
+    deepEqual(findings({ ...lone, engines: ['process'], sockets: [] }), []);
+  });
+
+  it('names missing control groups, contested ports, slow disks and too few files', () => {
+    deepEqual(
+      [
+        { ...good, controllers: ['cpu', 'pids'] },
+        { ...good, outgoingPorts: [1_024, 65_535] as [number, number] },
+        { ...good, syncMs: 40 },
+        { ...good, syncMs: 400 },
+        { ...good, openFiles: { used: 100, most: 1_024 } },
+        { ...good, openFiles: { used: 900, most: 1_024 } },
+      ].flatMap((machine) => findings(machine)),
+      [
+        'fault: p1 has no control groups for memory: limits of pods do not hold there',
+        'note: p1 uses ports 1024 to 65535 for outgoing connections, and 30000 to 32767 are node ports of Services',
+        'note: the disk of p1 needs 40 ms for a small write that lasts',
+        'fault: the disk of p1 needs 400 ms for a small write that lasts',
+        'note: p1 has 100 files and connections open and may have 1024',
+        'fault: p1 has 900 files and connections open and may have 1024',
+      ],
+    );
+  });
+
+  it('names small machines, clocks that nobody sets, closed ports and kernels without overlays', () => {
+    const lacking = {
+      memoryBytes: 256 << 20,
+      freeBytes: 1 << 30,
+      isTimeSet: false,
+      hasOverlay: false,
+      closedPorts: [7460, 6443],
+    };
+    deepEqual(findings({ ...good, ...lacking }), [
+      'note: no time service has set the clock of p1',
+      'note: the firewall of p1 refuses by default and names no port 7460 and 6443: others may not reach it',
+      'note: the kernel of p1 has no overlay file system: container engines that are not set up for that start nothing',
+      'note: p1 has 256 MiB of memory: the smallest peer limits what the zone can hold',
+      "note: the disk with the data of p1 has 1024 MiB left, and the zone's log may need 2048 MiB",
+    ]);
+  });
+
+  it('says where lines of logs were lost, and where an archive has no room for a day', () => {
+    deepEqual(findings({ ...good, logLosses: { logs: 2, deletedAgeMs: 7_200_000 } }), [
+      'fault: p1 lost lines of 2 logs in the last hour: its disk was full, or more was written than it could pack',
+      'note: p1 had to delete logs that were 2 hours old, to make room',
+    ]);
+    deepEqual(findings({ ...good, logLosses: { logs: 0, deletedAgeMs: 30 * 86_400_000 } }), []);
+  });
+
+  it('names single writers that wait for a person', () => {
+    deepEqual(findings(good, [{ pod: 'default/web-0', node: 'p9', remedy: 'kubectl delete' }]), [
+      'fault: default/web-0 is not replaced: node p9 is lost, and it may still run there',
+    ]);
+  });
+
+  it('is made of what this machine tells, which fits on the way and leaves nothing behind', async () => {
+    const directory = mkdtempSync(join(tmpdir(), 'skein-survey-'));
+    const survey = await surveyMachine('process', place(directory));
+    deepEqual(machineSchema.parse(JSON.parse(JSON.stringify(survey))), survey);
+    ok(survey.syncMs! > 0);
+    deepEqual(readdirSync(directory), []);
+    rmSync(directory, { recursive: true });
+    equal((await surveyMachine('process', place(directory))).syncMs, undefined);
+    if (process.platform !== 'linux') return;
+    ok(survey.openFiles!.used > 0 && survey.openFiles!.most >= survey.openFiles!.used);
+    ok(survey.outgoingPorts![0] < survey.outgoingPorts![1]);
+  });
+});

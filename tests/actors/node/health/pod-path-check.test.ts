@@ -1,0 +1,39 @@
+// What the doctor says of ways between pods.
+
+import assert from 'node:assert/strict';
+import { podWayCheck } from '../../../../actors/node/health/checks/pod-path-check.ts';
+import type { Examination } from '../../../../actors/node/health/examination.ts';
+
+type Ways = readonly { node: string; link: string; isOpen: boolean; hasWire: boolean }[];
+
+const findings = (ways: Readonly<Record<string, Ways>>): readonly string[] => {
+  const peers = Object.entries(ways).map(([name, all]) => ({
+    name,
+    machine: { podWays: all.map((way) => ({ ...way, mtu: 1_420 })) },
+  }));
+  return podWayCheck({ peers } as unknown as Examination).map(
+    ({ severity, peers: both, remedy }) => `${severity} ${both.join()}: ${remedy}`,
+  );
+};
+
+describe('ways between pods', () => {
+  it('are told where full packets are lost, from the side that noticed', () => {
+    const way = { node: 'b', link: 'skein-wire', isOpen: false, hasWire: true };
+    assert.match(findings({ a: [way], b: [] }).join(), /^fault a,b: look for a firewall/);
+  });
+
+  it('are noted once where peers carry packets, with what would spare them that', () => {
+    const carried = { link: 'skein-mesh', isOpen: true };
+    const both = (hasWire: boolean) =>
+      findings({
+        a: [{ ...carried, node: 'b', hasWire }],
+        b: [{ ...carried, node: 'a', hasWire }],
+      });
+    assert.equal(both(true).length, 1);
+    assert.match(
+      both(true).join(),
+      /^note .*let UDP pass on both: ufw allow 7480:7482\/udp, or firewall-cmd/,
+    );
+    assert.match(both(false).join(), /install wireguard-tools/);
+  });
+});

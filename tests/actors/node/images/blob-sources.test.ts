@@ -1,0 +1,40 @@
+import assert from 'node:assert/strict';
+import { blobOrder } from '../../../../actors/node/images/blob-sources.ts';
+import type { BlobWish } from '../../../../actors/node/images/blob-sources.ts';
+
+const peers = Array.from({ length: 10 }, (_, index) => `peer-${index}`);
+const wish = (change: Partial<BlobWish>): BlobWish => ({
+  digest: 'sha256:1',
+  self: 'peer-0',
+  peers,
+  holders: [],
+  isRegistryAway: false,
+  ...change,
+});
+
+describe('whom a peer asks for a blob', () => {
+  it('is the same one for all peers, who then asks the registry itself', () => {
+    const firsts = peers.map((self) => blobOrder(wish({ self }))[0]!);
+    const named = firsts.flatMap((step) => (step.type === 'peer' ? [step.peer] : []));
+    assert.equal(new Set(named).size, 1);
+    assert.equal(firsts.filter(({ type }) => type === 'registry').length, 1);
+    assert.equal(named.length, peers.length - 1);
+  });
+
+  it('is another one for another blob', () => {
+    const digests = peers.map((_, index) => `sha256:${index}`);
+    const firsts = digests.map((digest) => JSON.stringify(blobOrder(wish({ digest }))[0]));
+    assert.ok(new Set(firsts).size > 3);
+  });
+
+  it('is first who has the image, unless it is dead', () => {
+    const steps = blobOrder(wish({ holders: ['gone', 'peer-0', 'peer-7'] }));
+    assert.deepEqual(steps[0], { type: 'peer', peer: 'peer-7', mayFetch: false });
+  });
+
+  it('is everybody while the registry is away, and nobody fetches', () => {
+    const steps = blobOrder(wish({ isRegistryAway: true }));
+    assert.equal(steps.length, peers.length - 1);
+    assert.ok(steps.every((step) => step.type === 'peer' && !step.mayFetch));
+  });
+});

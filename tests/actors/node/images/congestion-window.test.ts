@@ -1,0 +1,37 @@
+import assert from 'node:assert/strict';
+import { createYieldingWindow } from '../../../../actors/node/images/congestion-window.ts';
+
+const PIECE_MS = 10;
+
+/** A line that takes a piece each 10 ms, and 5 ms to the other side; answers what waits in its queue in the end. */
+function queueAfter(seconds: number): number {
+  const window = createYieldingWindow();
+  const sent: number[] = [];
+  let freeMs = 0;
+  for (let nowMs = 0; nowMs < seconds * 1_000; nowMs++) {
+    while (sent.length > 0 && sent[0]! <= nowMs) {
+      sent.shift();
+      window.taken(waits.shift()!, nowMs);
+    }
+    while (sent.length < window.pieces()) {
+      freeMs = Math.max(freeMs, nowMs) + PIECE_MS;
+      sent.push(freeMs + 5);
+      waits.push(freeMs + 5 - nowMs);
+    }
+  }
+  return freeMs - seconds * 1_000;
+}
+const waits: number[] = [];
+
+describe('a window that yields', () => {
+  it('fills a slow line, but adds little to the way of others', () => {
+    const queuedMs = queueAfter(20);
+    assert.ok(queuedMs >= PIECE_MS && queuedMs < 150, `${queuedMs} ms`);
+  });
+
+  it('opens where nothing slows down', () => {
+    const window = createYieldingWindow();
+    for (let i = 0; i < 100; i++) window.taken(1, i);
+    assert.equal(window.pieces(), 64);
+  });
+});

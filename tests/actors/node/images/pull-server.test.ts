@@ -1,0 +1,72 @@
+import assert from 'node:assert/strict';
+import { createBlobArrivals } from '../../../../actors/node/images/blob-downloads.ts';
+import type { BlobFiles } from '../../../../actors/node/images/blob-files.ts';
+import type { OpenImageDoor } from '../../../../actors/node/images/image-server.ts';
+import { openPullDesk } from '../../../../actors/node/images/pull-server.ts';
+import { failed, SkeinError } from '../../../../runtime/index.ts';
+import { createTestClock, createTestRandom } from '../../api/api-fixture.ts';
+
+const DIGEST = `sha256:${'e'.repeat(64)}`;
+const PEERS = ['self', 'a', 'b', 'c', 'd', 'e'];
+
+const files: BlobFiles = {
+  left: async () => [],
+  open: async () => ({
+    firstBytes: 0,
+    write: async () => undefined,
+    read: async () => Buffer.alloc(0),
+    clear: async () => undefined,
+    close: async () => undefined,
+    remove: async () => undefined,
+  }),
+};
+
+describe('a machine that pulls what many others have', () => {
+  it('does not always ask the same one first', async () => {
+    const clock = createTestClock();
+    const nothing = async () => failed(new SkeinError('not-found', 'it is not here'));
+    let ask: Parameters<OpenImageDoor>[0] | undefined;
+    let asked: string[] = [];
+    const desk = await openPullDesk({
+      content: { open: nothing, rename: nothing, forget: async () => undefined },
+      kept: { open: nothing },
+      arrivals: createBlobArrivals(files, clock),
+      registries: { resolve: nothing, open: nothing },
+      mesh: {
+        self: 'self',
+        openStream: async (peer) => {
+          asked.push(peer);
+          return nothing();
+        },
+        handleStream: () => () => undefined,
+      },
+      peers: () => PEERS,
+      holders: () => PEERS,
+      mirrors: () => [],
+      isUsedBy: () => true,
+      openDoor: async (answer) => {
+        ask = answer;
+        return { address: 'door.test', close: () => undefined };
+      },
+      clock,
+      random: createTestRandom(),
+    });
+    const first = new Set<string>();
+    for (let pulls = 0; pulls < 20; pulls++) {
+      asked = [];
+      const place = { registry: 'registry.test', repository: 'app', mirrors: [] };
+      const { credentials, close } = desk.open({ digest: DIGEST, place, isRegistryAway: false });
+      const shown = Buffer.from(`${credentials.username}:${credentials.password}`);
+      const authorization = `Basic ${shown.toString('base64')}`;
+      const url = `/v2/app/manifests/${DIGEST}`;
+      assert.equal(
+        (await ask!({ method: 'GET', url, authorization, range: undefined })).status,
+        404,
+      );
+      first.add(asked[0]!);
+      close();
+    }
+    desk.close();
+    assert.ok(first.size > 2, [...first].join());
+  });
+});

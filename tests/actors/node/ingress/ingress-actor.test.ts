@@ -1,0 +1,140 @@
+// When this machine's proxy is told something, and when it is started again.
+
+import assert from 'node:assert/strict';
+import type { HttpProxy } from '../../../../actors/node/ingress/http-proxy.ts';
+import { ingressActor } from '../../../../actors/node/ingress/ingress-actor.ts';
+import {
+  createActorSystem,
+  createRingLogger,
+  createSimulation,
+  failed,
+  ok,
+  SkeinError,
+} from '../../../../runtime/index.ts';
+import type { Result } from '../../../../runtime/index.ts';
+import { createMemoryStore } from '../../objects/memory-store.ts';
+import { viewOf } from '../../objects/view-of.ts';
+
+/** One Ingress at a proxy that answers with `next`, in virtual time. */
+function startScene() {
+  const simulation = createSimulation(1);
+  const host = simulation.peer('a');
+  const system = createActorSystem({
+    peer: 'a',
+    clock: host.clock,
+    random: host.random,
+    dispatcher: host.dispatcher,
+    log: createRingLogger(host.clock, 10),
+    onFailure: (path, error) => {
+      throw new Error(`${path} failed`, { cause: error });
+    },
+  });
+  const scene = {
+    starts: 0,
+    end: (): void => undefined,
+    next: ok(undefined) as Result<void>,
+    told: [] as (boolean | undefined)[],
+    message: '',
+    rejects: false,
+    changed: (): void => undefined,
+  };
+  const proxy: HttpProxy = {
+    serve: async ({ sections: [first] }) => {
+      scene.starts++;
+      if (!scene.rejects || first!.lines.length > 0) return scene.next;
+      return failed(new SkeinError('invalid', 'no', { refused: `gone\n${first!.name}` }));
+    },
+    onEnd: (ended) => {
+      scene.end = ended;
+      return () => undefined;
+    },
+    end: async () => ok(undefined),
+  };
+  const view = viewOf([
+    {
+      kind: 'IngressClass',
+      object: { metadata: { name: 'skein' }, spec: { controller: 'skein.dev/ingress' } },
+    },
+    {
+      kind: 'Ingress',
+      object: {
+        metadata: { name: 'one', namespace: 'default' },
+        spec: { defaultBackend: { service: { name: 'web', port: { number: 80 } } } },
+      },
+    },
+  ]);
+  const ingress = system.spawn('ingress', ingressActor, {
+    nodeName: 'a',
+    view,
+    store: createMemoryStore(),
+    mesh: {
+      member: () => undefined,
+      memberNamed: () => undefined,
+      onMember: () => () => undefined,
+    },
+    proxy,
+    frontOf: () => undefined,
+    report: (standing) => {
+      scene.told.push(standing?.isReady);
+      scene.message = standing?.message ?? '';
+    },
+  });
+  scene.changed = () => ingress.tell({ type: 'changed' });
+  const startsWithin = async (ms: number): Promise<number> => {
+    const before = scene.starts;
+    await simulation.run({ untilMs: simulation.nowMs() + ms });
+    return scene.starts - before;
+  };
+  return { scene, startsWithin };
+}
+
+describe('a proxy that has ended', () => {
+  it('is started again at once, and only after a pause if it ends again soon', async () => {
+    const { scene, startsWithin } = startScene();
+    assert.equal(await startsWithin(1_000), 1);
+    scene.end();
+    assert.equal(await startsWithin(1_000), 1);
+    scene.end();
+    assert.equal(await startsWithin(1_000), 0);
+    assert.equal(await startsWithin(10_000), 1);
+  });
+});
+
+describe('a proxy that does not take what is new', () => {
+  it('is given the rest at once, and its Node names the object that is left out', async () => {
+    const { scene, startsWithin } = startScene();
+    scene.rejects = true;
+    assert.equal(await startsWithin(1_000), 2);
+    scene.changed();
+    assert.equal(await startsWithin(1_000), 1);
+    assert.deepEqual(scene.told, [true]);
+    assert.match(scene.message, / Ingress\/default\/one:settings$/);
+  });
+
+  it('goes on with what it has, is asked again soon, and its machine stays in use', async () => {
+    const { scene, startsWithin } = startScene();
+    await startsWithin(1_000);
+    scene.next = failed(new SkeinError('unavailable', 'not now'));
+    scene.changed();
+    assert.equal(await startsWithin(1_500), 2);
+    scene.next = ok(undefined);
+    await startsWithin(2_000);
+    assert.deepEqual(scene.told, [true]);
+    scene.next = failed(new SkeinError('unavailable', 'never'));
+    scene.changed();
+    await startsWithin(10_000);
+    assert.deepEqual(scene.told, [true, false]);
+  });
+
+  it('answers as before while all proxies refuse the same, unless it ends', async () => {
+    const { scene, startsWithin } = startScene();
+    await startsWithin(1_000);
+    scene.next = failed(new SkeinError('invalid', 'no such word'));
+    scene.changed();
+    assert.equal(await startsWithin(25_000), 3);
+    assert.deepEqual(scene.told, [true, true]);
+    scene.end();
+    await startsWithin(1_000);
+    assert.deepEqual(scene.told, [true, true, false]);
+  });
+});

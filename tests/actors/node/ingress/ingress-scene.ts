@@ -1,0 +1,194 @@
+// A real HAProxy on loopback, in front of small servers that stand for pods, and the Ingresses that lead to them.
+
+import { mkdtempSync, rmSync } from 'node:fs';
+import { createServer, request } from 'node:http';
+import type { IncomingHttpHeaders, IncomingMessage, RequestOptions, Server } from 'node:http';
+import { request as requestTls } from 'node:https';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { IngressSpec } from 'kubernetes-types/networking/v1.d.ts';
+import { createHaproxy } from '../../../../actors/node/ingress/haproxy/haproxy-http-proxy.ts';
+import type { HttpProxy } from '../../../../actors/node/ingress/http-proxy.ts';
+import { siteOf } from '../../../../actors/node/ingress/proxy-site.ts';
+import type { ProxyServer } from '../../../../actors/node/ingress/proxy-site.ts';
+import { httpRoutes } from '../../../../actors/objects/ingress/route-table.ts';
+import type { KindAndObject } from '../../../../actors/objects/objects.ts';
+import { createSystemClock } from '../../../../runtime/index.ts';
+import type { Result } from '../../../../runtime/index.ts';
+import type { Issued } from '../../api/certificates.ts';
+import { viewOf } from '../../objects/view-of.ts';
+import { somePorts } from '../../../some-ports.ts';
+
+const HOST = '127.0.0.1';
+
+export interface Answer {
+  readonly status: number;
+  readonly headers: IncomingHttpHeaders;
+  readonly body: string;
+}
+
+export interface IngressScene {
+  /** Where the proxy works. */
+  readonly directory: string;
+  readonly httpPort: number;
+  readonly httpsPort: number;
+  /** Starts a pod of a Service. By default, it answers with its name, and the path and headers that it was asked with. */
+  readonly pod: (service: string, server?: Server) => Promise<Server>;
+  /** The pod ends once it has answered. */
+  readonly endPod: (pod: Server) => void;
+  /** Serves these objects, without what the proxy refuses, as the actor does. */
+  readonly serve: (...objects: readonly KindAndObject[]) => Promise<Result<void>>;
+  /** The names of the objects that were last served in part, each with the part that is missing. */
+  readonly rejected: () => readonly string[];
+  /** How often the proxy was given a site. */
+  readonly rounds: () => number;
+  readonly ask: (url: string, options?: RequestOptions & { body?: string }) => Promise<Answer>;
+  /** Calls when the proxy has ended by itself. Returns a function that stops it. */
+  readonly onEnd: (ended: () => void) => () => void;
+  /** The proxy as a peer has it that starts now. */
+  readonly nextPeer: () => void;
+  readonly close: () => Promise<void>;
+}
+
+export const ingress = (
+  name: string,
+  spec: IngressSpec,
+  annotations: Readonly<Record<string, string>> = {},
+): KindAndObject => ({
+  kind: 'Ingress',
+  object: { metadata: { name, namespace: 'default', annotations }, spec },
+});
+
+/** `HOST/PATH` to a Service, by prefix. */
+export const leading = (places: Readonly<Record<string, string>>): IngressSpec => ({
+  rules: Object.entries(places).map(([url, service]) => {
+    const slash = url.indexOf('/');
+    const backend = { service: { name: service, port: { number: 80 } } };
+    const path = { path: url.slice(slash), pathType: 'ImplementationSpecific', backend };
+    return { ...(slash > 0 && { host: url.slice(0, slash) }), http: { paths: [path] } };
+  }),
+});
+
+export const tlsSecret = (name: string, { certificate, key }: Issued): KindAndObject => {
+  const encoded = (text: string): string => Buffer.from(text).toString('base64');
+  const data = { 'tls.crt': encoded(certificate), 'tls.key': encoded(key) };
+  return { kind: 'Secret', object: { metadata: { name, namespace: 'default' }, data } };
+};
+
+const ourClass: KindAndObject = {
+  kind: 'IngressClass',
+  object: { metadata: { name: 'skein' }, spec: { controller: 'skein.dev/ingress' } },
+};
+
+export async function createIngressScene(own: Issued): Promise<IngressScene> {
+  const directory = mkdtempSync(join(tmpdir(), 'ingress-'));
+  const [httpPort, httpsPort] = (await somePorts(2)) as [number, number];
+  const proxyOfPeer = (): HttpProxy =>
+    createHaproxy({
+      directory,
+      addresses: () => [HOST],
+      ports: { 80: httpPort, 443: httpsPort },
+      makeCertificate: () => Promise.resolve(`${own.certificate}\n${own.key}`),
+      clock: createSystemClock(),
+    });
+  const pods = new Map<Server, string>();
+  let proxy = proxyOfPeer();
+  const refused = new Set<string>();
+  const rejected = new Set<string>();
+  let rounds = 0;
+  const serversOf = ({ service }: { readonly service: string }): readonly ProxyServer[] =>
+    [...pods]
+      .filter(([, name]) => name === service)
+      .map(([pod]) => ({ address: HOST, port: (pod.address() as AddressInfo).port, weight: 1 }));
+  return {
+    directory,
+    httpPort,
+    httpsPort,
+    pod: async (service, server = echo(service)) => {
+      await new Promise<void>((listening) => server.listen(0, HOST, listening));
+      pods.set(server, service);
+      return server;
+    },
+    endPod: (pod) => {
+      pods.delete(pod);
+      pod.close();
+    },
+    serve: async (...objects) => {
+      const services = [...new Set(pods.values())].map((name): KindAndObject => ({
+        kind: 'Service',
+        object: { metadata: { name, namespace: 'default' }, spec: { ports: [{ port: 80 }] } },
+      }));
+      const routes = httpRoutes(viewOf([ourClass, ...services, ...objects]));
+      for (;;) {
+        rounds++;
+        rejected.clear();
+        const site = siteOf(routes, serversOf, {}, refused, (_mark, { owner, part }) => {
+          rejected.add(`${owner.name} ${part}`);
+        });
+        const served = await proxy.serve(site);
+        const marks = served.ok
+          ? []
+          : (served.error.details['refused']?.toString().split('\n') ?? []);
+        if (marks.every((mark) => refused.has(mark))) return served;
+        for (const mark of marks) refused.add(mark);
+      }
+    },
+    rejected: () => [...rejected],
+    rounds: () => rounds,
+    ask: (url, options = {}) => askAt(url, url.startsWith('https') ? httpsPort : httpPort, options),
+    onEnd: (ended) => proxy.onEnd(ended),
+    nextPeer: () => (proxy = proxyOfPeer()),
+    close: async () => {
+      await proxy.end();
+      for (const pod of pods.keys()) {
+        (pod as Partial<Server>).closeAllConnections?.();
+        pod.close();
+      }
+      rmSync(directory, { recursive: true, force: true });
+    },
+  };
+}
+
+const echo = (name: string): Server =>
+  createServer(({ url, headers, method }, response) => {
+    response.setHeader('Content-Type', 'application/json');
+    response.end(JSON.stringify({ name, url, method, headers }));
+  });
+
+function askAt(
+  url: string,
+  port: number,
+  { body, headers, ...options }: RequestOptions & { body?: string },
+): Promise<Answer> {
+  const { hostname, pathname, search, protocol } = new URL(url);
+  const send = protocol === 'https:' ? requestTls : request;
+  return new Promise((settle, reject) => {
+    const asked = send(
+      {
+        host: HOST,
+        port,
+        path: pathname + search,
+        servername: hostname,
+        rejectUnauthorized: false,
+        // Kept connections end when the proxy loads something, and clients connect anew.
+        agent: false,
+        headers: { host: hostname, ...(headers as Record<string, string>) },
+        ...options,
+      } as RequestOptions,
+      (answer: IncomingMessage) => {
+        const chunks: Buffer[] = [];
+        answer.on('data', (chunk: Buffer) => chunks.push(chunk));
+        answer.on('end', () =>
+          settle({
+            status: answer.statusCode!,
+            headers: answer.headers,
+            body: Buffer.concat(chunks).toString(),
+          }),
+        );
+      },
+    );
+    asked.on('error', reject);
+    asked.end(body);
+  });
+}

@@ -1,0 +1,263 @@
+// Copies of logs at another peer: whole, found by the same questions, and taken up again wherever they were left.
+
+import assert from 'node:assert/strict';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  rmSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { openLogFile } from '../../../../../actors/node/containers/keeper/log-file.ts';
+import type { LogFile } from '../../../../../actors/node/containers/keeper/log-file.ts';
+import { archivePlaces, copyPlaces } from '../../../../../actors/node/logs/archive-paths.ts';
+import type { LiveLog } from '../../../../../actors/node/logs/archive-paths.ts';
+import { packArchive } from '../../../../../actors/node/logs/worker/compression.ts';
+import { searchLogs } from '../../../../../actors/node/logs/worker/search.ts';
+import { BATCH_BYTES } from '../../../../../actors/node/logs/replicas/replica-batch.ts';
+import { openCopySession } from '../../../../../actors/node/logs/replicas/replica-session.ts';
+import type { CopySession } from '../../../../../actors/node/logs/replicas/replica-session.ts';
+import { createDiskHeldCopies } from '../../../../../actors/node/logs/replicas/disk/disk-held-replicas.ts';
+import { createDiskOwnLogs } from '../../../../../actors/node/logs/replicas/disk/disk-own-logs.ts';
+import type { HeldCopies } from '../../../../../actors/node/logs/replicas/held-replicas.ts';
+import type { FoundLine } from '../../../../../actors/node/logs/found-line.ts';
+import type { LogQuestion } from '../../../../../actors/node/logs/peer-query.ts';
+import type { PodRecord } from '../../../../../actors/node/logs/pod-record.ts';
+import { letGoAll, letGoTo } from '../../../../../actors/objects/logs/log-inbox.ts';
+import { createSystemClock } from '../../../../../runtime/index.ts';
+
+const SOURCE = 'peer-a';
+const FILE_BYTES = 60_000;
+const GIBIBYTE = 1024 ** 3;
+
+const record = (uid: string, more: Partial<PodRecord> = {}): PodRecord => ({
+  uid,
+  what: 'logs',
+  namespace: 'shop',
+  namespaceUid: 'ns-1',
+  name: `pod-${uid}`,
+  labels: {},
+  owners: [],
+  ...more,
+});
+
+const QUESTION: LogQuestion = {
+  what: 'logs',
+  scope: [{ uid: 'ns-1' }],
+  selector: [],
+  contains: [],
+  not: [],
+  regexp: [],
+  limit: 100_000,
+  context: 0,
+};
+
+describe('copies of logs at another peer', () => {
+  let home: string;
+  let away: string;
+  let live: LiveLog[];
+  let logs: LogFile[];
+  let held: HeldCopies;
+  beforeEach(() => {
+    [home, away] = ['home', 'away'].map((name) =>
+      mkdtempSync(join(tmpdir(), `skein-copies-${name}-`)),
+    ) as [string, string];
+    for (const directory of [home, away]) {
+      for (const path of Object.values(archivePlaces(directory))) mkdirSync(path);
+    }
+    [live, logs] = [[], []];
+    held = holder();
+  });
+  afterEach(() => {
+    for (const log of logs) log.close();
+    for (const directory of [home, away]) rmSync(directory, { recursive: true });
+  });
+
+  const holder = (budgetBytes = GIBIBYTE): HeldCopies =>
+    createDiskHeldCopies({
+      directory: away,
+      budgetBytes,
+      arrived: () => undefined,
+      searchIn: async function* () {},
+    });
+  const letGo = (uid: string) =>
+    letGoTo({ path: archivePlaces(home).inbox, limitBytes: Infinity }, `${uid}_main_0`);
+  const start = (
+    uid: string,
+    more: Partial<PodRecord> = {},
+    logFileBytes = FILE_BYTES,
+  ): ((text: string) => void) => {
+    writeFileSync(join(archivePlaces(home).pods, `${uid}.json`), JSON.stringify(record(uid, more)));
+    const path = join(home, `${uid}.log`);
+    live.push({ podUid: uid, container: 'main', attempt: 0, path });
+    const log = openLogFile(path, { logFileBytes, logFiles: 3 }, letGo(uid));
+    logs.push(log);
+    return (text) => log.write('stdout', Buffer.from(`${text}\n`));
+  };
+  /** Its pod is gone: the archive has its log. */
+  const end = (uid: string): void => {
+    live = live.filter(({ podUid }) => podUid !== uid);
+    letGoAll(join(home, `${uid}.log`), letGo(uid));
+  };
+  const packHome = (): void =>
+    void packArchive({ type: 'pack', directory: home, budgetBytes: GIBIBYTE, living: [] });
+  const own = () => createDiskOwnLogs(home);
+  const open = (at = held, took = (): void => undefined): Promise<CopySession> =>
+    openCopySession(
+      {
+        begin: () => at.begin(SOURCE, 'one', undefined),
+        take: async (batch) => {
+          const sizes = await at.take(SOURCE, await own().zip(batch));
+          took();
+          return sizes;
+        },
+      },
+      own(),
+      createSystemClock(),
+      own().files(live),
+    );
+  const copyAll = async (session: CopySession): Promise<void> => {
+    while (await session.round(own().files(live)));
+  };
+  const copied = (asked: Partial<LogQuestion> = {}): readonly string[] => {
+    const { place: directory } = copyPlaces(away, SOURCE);
+    const question = { ...QUESTION, ...asked };
+    const task = { type: 'search', directory, live: [], question, withinMs: 600_000 } as const;
+    const lines = [...searchLogs(task)].filter((part): part is FoundLine => 'text' in part);
+    return lines.map(({ text }) => text).toReversed();
+  };
+  const lines = (count: number, from = 0): readonly string[] =>
+    Array.from({ length: count }, (_, i) => `line ${from + i}`);
+
+  it('are told of in the same words, whoever wrote last', async () => {
+    const words = new Set<string>();
+    for (const peer of ['peer-a', 'peer-b']) await held.begin(peer, `node-of-${peer}`, undefined);
+    for (const [atMs, peer] of ['peer-a', 'peer-b', 'peer-a'].entries()) {
+      await held.take(
+        peer,
+        await own().zip({ parts: [], pods: [], atMs: atMs * 1_000, isAll: true }),
+      );
+      words.add(JSON.stringify(held.nodes()));
+    }
+    assert.equal(words.size, 1);
+  });
+
+  it('leave the room of machines that are gone to others', async () => {
+    const small = holder(9_000);
+    const part = { log: 'a_main_0', number: 1, offset: 0, bytes: Buffer.alloc(2_500) };
+    const [longAgoMs, nowMs] = [1_000, Date.now()];
+    for (const [peer, atMs] of [['peer-a', longAgoMs] as const, ['peer-b', nowMs] as const]) {
+      await small.begin(peer, peer, undefined);
+      const batch = await own().zip({ parts: [part], pods: [], atMs, isAll: true });
+      assert.deepEqual(await small.take(peer, batch), [2_500]);
+    }
+  });
+
+  it('have each line once, while files are rotated and packed on both sides', async () => {
+    const write = start('a');
+    let session = await open();
+    for (let part = 0; part < 10; part++) {
+      for (const line of lines(1_000, part * 1_000)) write(line);
+      await copyAll(session);
+      assert.deepEqual(copied(), lines((part + 1) * 1_000));
+      if (part % 3 === 0) packHome();
+      if (part % 4 === 1) {
+        packArchive({ type: 'pack', directory: away, budgetBytes: GIBIBYTE, living: [] });
+      }
+      // One of the two has restarted.
+      if (part === 5) session = await open(holder());
+    }
+    end('a');
+    for (const name of readdirSync(archivePlaces(home).inbox)) session.arrived(name);
+    await copyAll(session);
+    await copyAll(session);
+    assert.deepEqual(readdirSync(copyPlaces(away, SOURCE).growing), []);
+    packArchive({ type: 'pack', directory: away, budgetBytes: GIBIBYTE, living: [] });
+    assert.deepEqual(copied(), lines(10_000));
+    assert.deepEqual(copied({ scope: [{ uid: 'ns-2' }] }), []);
+  });
+
+  it('get what was written while their peer was away, also from packed files', async () => {
+    const write = start('a');
+    for (const line of lines(500)) write(line);
+    await copyAll(await open());
+    for (const line of lines(6_000, 500)) write(line);
+    end('a');
+    packHome();
+    start('b')('the next pod');
+    await copyAll(await open());
+    assert.deepEqual(copied({ pod: 'pod-a' }), lines(6_500));
+    assert.deepEqual(copied({ pod: 'pod-b' }), ['the next pod']);
+    const session = await open();
+    assert.equal(await session.round(own().files(live)), false);
+    assert.deepEqual(copied({ pod: 'pod-a' }), lines(6_500));
+  });
+
+  it('are sent in small batches, in which no pod waits for a chatty one', async () => {
+    const [chatty, calm] = [start('chatty', {}, 1e9), start('calm')];
+    const after: (readonly [calm: readonly string[], chattyBytes: number])[] = [];
+    const session = await open(held, () => {
+      const bytes = copied({ pod: 'pod-chatty' }).join('').length;
+      after.push([copied({ pod: 'pod-calm' }), bytes]);
+    });
+    for (let i = 0; i < 300; i++) chatty('x'.repeat(16_000));
+    calm('one word');
+    await copyAll(session);
+    const [first, second] = after;
+    assert.deepEqual(first![0], ['one word']);
+    assert.ok(first![1] > 0 && first![1] <= BATCH_BYTES && second![1] > first![1]);
+    assert.equal(copied({ pod: 'pod-chatty' }).length, 300);
+    // What is long enough can be packed, although its file still grows.
+    assert.equal(readdirSync(copyPlaces(away, SOURCE).inbox).length, 2);
+    await copyAll(await open(holder()));
+    assert.equal(copied({ pod: 'pod-chatty' }).length, 300);
+  });
+
+  it('leave out pods whose words must not leave their machine, and those that nobody knows', async () => {
+    start('secret', { staysHere: true })('a password');
+    const session = await open();
+    start('new')('whose is it?');
+    const path = join(archivePlaces(home).pods, 'new.json');
+    rmSync(path);
+    assert.equal(await session.round(own().files(live)), false);
+    assert.deepEqual(copied({ scope: 'all' }), []);
+    writeFileSync(path, JSON.stringify(record('new')));
+    await session.round(own().files(live));
+    assert.deepEqual(copied({ scope: 'all' }), ['whose is it?']);
+    assert.deepEqual(held.nodes(), { [SOURCE]: 'one' });
+  });
+
+  it('take no more than a third of the budget, and nothing for ever', async () => {
+    const write = start('a');
+    const tight = holder(3 * FILE_BYTES);
+    const session = await open(tight);
+    for (let i = 0; i < 5; i++) write('x'.repeat(16_000));
+    await assert.rejects(copyAll(session), /no room for copies/);
+    rmSync(copyPlaces(away, SOURCE).place, { recursive: true });
+    await copyAll(await open());
+    end('a');
+    await copyAll(await open());
+    const budgetBytes = 3 * 4096;
+    packArchive({ type: 'pack', directory: away, budgetBytes, living: [] });
+    const { packed, about, place } = copyPlaces(away, SOURCE);
+    assert.ok(readdirSync(packed).length <= 1);
+    packArchive({ type: 'pack', directory: away, budgetBytes: 0, living: [] });
+    assert.deepEqual(readdirSync(packed), []);
+    // Its machine was not heard of for long.
+    utimesSync(about, 1, 1);
+    packArchive({ type: 'pack', directory: away, budgetBytes, living: [] });
+    assert.equal(existsSync(place), false);
+  });
+
+  it('refuse what is no batch, or names files elsewhere', async () => {
+    await held.begin(SOURCE, 'one', undefined);
+    await assert.rejects(held.take(SOURCE, Buffer.from('nonsense')), /no batch of logs/);
+    const part = { log: '../../x_main_0', number: 1, offset: 0, bytes: Buffer.from('x') };
+    const batch = await own().zip({ parts: [part], pods: [], atMs: 1, isAll: true });
+    await assert.rejects(held.take(SOURCE, batch), /no batch of logs/);
+  });
+});

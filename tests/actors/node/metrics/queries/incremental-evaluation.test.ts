@@ -1,0 +1,29 @@
+// A long range with many steps is the work of many turns, and the answer is the same.
+
+import assert from 'node:assert/strict';
+import { answerInTurns } from '../../../../../actors/node/metrics/queries/incremental-evaluation.ts';
+import { answerLeaf } from '../../../../../actors/promql/leaf-answer.ts';
+import type { Leaf } from '../../../../../actors/promql/leaf.ts';
+import { QueryBudget } from '../../../../../actors/promql/query-budget.ts';
+import { series } from '../../../promql/memory-source.ts';
+
+describe('the answer of a leaf in turns', () => {
+  const samples = Array.from({ length: 4_000 }, (_, at) => [at * 30, at % 17] as const);
+  const stored = [series({ pod: 'a' }, samples), series({ pod: 'b' }, samples.slice(0, 100))];
+  const steps = { startMs: 60_000_000, endMs: 120_000_000, stepMs: 60_000 };
+
+  for (const [apply, numbers] of [
+    ['avg_over_time', []],
+    ['quantile_over_time', [0.9]],
+    ['last_over_time', []],
+  ] as const) {
+    it(`is that of ${apply}, with pauses`, async () => {
+      let pauses = 0;
+      const counting = new QueryBudget({ rest: () => void pauses++ });
+      const leaf: Leaf = { matchers: [], apply, rangeMs: 60_000_000, numbers };
+      const answers = await answerInTurns(leaf, steps, stored, counting);
+      assert.deepEqual(answers, answerLeaf(leaf, steps, stored));
+      assert.ok(pauses >= 5, `${pauses} pauses`);
+    });
+  }
+});

@@ -1,0 +1,108 @@
+// The kept program against the real kernel, in a network of its own.
+
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createNftPacketProgram } from '../../../../../actors/node/routing/nftables/nft-process.ts';
+import type { PacketProgram } from '../../../../../actors/node/routing/nftables/nft-port.ts';
+import { packetParts } from '../../../../../actors/node/routing/nftables/rule-sections.ts';
+import { createPacketTable } from '../../../../../actors/node/routing/nftables/table-state.ts';
+import { ownNetworkOrSkip } from '../../../../own-network.ts';
+
+describe('the program for packet rules', function () {
+  let program: PacketProgram;
+  before(async function () {
+    await ownNetworkOrSkip(this, [{ name: 'nftables', holds: '/usr/sbin/nft' }]);
+  });
+  beforeEach(() => (program = createNftPacketProgram(['unshare', '-n', 'nft', '-i'])));
+  afterEach(() => program.close());
+
+  const refused = async (commands: string): Promise<string> => {
+    const written = await program.write(commands);
+    return written.ok ? '' : written.error.message;
+  };
+
+  it('takes the tables of all parts, then changes, each as a whole or not at all', async () => {
+    for (const family of ['ip', 'ip6'] as const) {
+      const table = createPacketTable(family, packetParts);
+      table.change([{ type: 'set', name: 'some', holds: 'type inet_service;' }]);
+      assert.match(await refused(table.look), /^Error: No such file or directory/);
+      assert.equal(await refused(table.whole()), '');
+      assert.equal(await refused(table.look), '');
+      const [one, other] = [80, 81].map((port) => `add element ${family} skein some { ${port} }`);
+      assert.match(
+        await refused(`${one}; add chain ${family} skein a { nonsense }`),
+        /syntax error/,
+      );
+      assert.match(await refused(`${one}; delete element ${family} skein some { 82 }`), /No such/);
+      // Neither is there yet, so both can be created.
+      assert.equal(await refused(`${one!.replace('add', 'create')}; ${other}`), '');
+      table.change([{ type: 'no-set', name: 'some' }]);
+      assert.deepEqual(table.changes(), []);
+      assert.equal(await refused(table.leftovers().join('; ')), '');
+    }
+  });
+
+  it('takes commands of any length, and starts again after its end', async () => {
+    assert.equal(await refused('add table ip a; add set ip a s { type inet_service; }'), '');
+    const ports = Array.from({ length: 5_000 }, (_, index) => index + 1).join(', ');
+    assert.equal(await refused(`add element ip a s { ${ports} }`), '');
+    assert.match(await refused('quit'), /has ended/);
+    assert.equal(await refused('add table ip a'), '');
+  });
+
+  it('leaves no files, and needs none of those that it had', async () => {
+    const { TMPDIR, HOME } = process.env;
+    const own = mkdtempSync(join(tmpdir(), 'nft-program-'));
+    process.env['TMPDIR'] = process.env['HOME'] = own;
+    try {
+      const long = `add table ip a${' '.repeat(5_000)}`;
+      // Of a peer that was killed while it wrote.
+      const { pid } = spawnSync('true');
+      mkdirSync(join(own, `skein-packets-${pid}-a`));
+      mkdirSync(join(own, `skein-packets-${process.pid}-a`));
+      createNftPacketProgram(['nft', '-i']).close();
+      assert.deepEqual(readdirSync(own), [`skein-packets-${process.pid}-a`]);
+      assert.equal(await refused(long), '');
+      for (const name of readdirSync(own)) rmSync(join(own, name), { recursive: true });
+      assert.equal(await refused(long), '');
+      assert.match(await refused('quit'), /has ended/);
+      assert.deepEqual(readdirSync(own), []);
+    } finally {
+      for (const [name, value] of Object.entries({ TMPDIR, HOME })) {
+        if (value === undefined) delete process.env[name];
+        else process.env[name] = value;
+      }
+      rmSync(own, { recursive: true });
+    }
+  });
+
+  it('replaces the program before it remembers too much', async () => {
+    // Its number is the answer to each command.
+    const answer = `while read -r line; do read -r line; printf '%s\\n\\n%s\\n^\\n' $$ "$line" >&2; done`;
+    const talker = createNftPacketProgram(['sh', '-c', answer]);
+    const numbers = new Set<string>();
+    for (let count = 0; count <= 1_000; count++) {
+      const written = await talker.write('who');
+      numbers.add(written.ok ? '' : written.error.message);
+    }
+    talker.close();
+    assert.equal(numbers.size, 2);
+  });
+
+  it('says when no program can be started, each time', async () => {
+    const none = createNftPacketProgram(['nft', 'x'.repeat(1_000_000)]);
+    assert.equal((await none.write('add table ip a')).ok, false);
+    assert.equal((await none.write('add table ip a')).ok, false);
+    none.close();
+  });
+
+  it('says when there is no such program', async () => {
+    const none = createNftPacketProgram(['no-such-program']);
+    const written = await none.write('add table ip a');
+    assert.match(written.ok ? '' : written.error.message, /ENOENT/);
+    none.close();
+  });
+});

@@ -1,0 +1,32 @@
+// Which routes and neighbours count as changed by another program.
+
+import assert from 'node:assert/strict';
+import { driftedEntries } from '../../../../../actors/node/routing/pod-network/kernel-drift.ts';
+import { podRoutes } from '../../../../../actors/node/routing/pod-network/route-plan.ts';
+
+const way = { link: 'skein-mesh', mtu: 16_000 } as const;
+const entries = podRoutes(
+  ['10.244.1.0/24'],
+  [{ node: 'b', ranges: ['10.244.2.0/24'], way }],
+  ['skein-mesh'],
+);
+const printed = `10.244.2.0/24 via 10.244.2.0 dev skein-mesh src 10.244.1.0 onlink mtu 16000
+place skein-mesh 0a:58:0a:f4:02:00 dst 192.0.0.8 self permanent
+neighbour skein-mesh 10.244.2.0 lladdr 0a:58:0a:f4:02:00 PERMANENT
+`;
+
+describe('drift of the pod network', () => {
+  it('is none while the kernel has what was written', () => {
+    assert.deepEqual(driftedEntries(entries, printed), []);
+  });
+
+  it('names what is missing or differs', () => {
+    assert.deepEqual(driftedEntries(entries, ''), [...entries.keys()]);
+    for (const changed of [
+      printed.replace('16000', '1400'),
+      printed.replace('dev skein-mesh', 'dev eth0'),
+    ]) {
+      assert.deepEqual(driftedEntries(entries, changed), ['route 10.244.2.0/24']);
+    }
+  });
+});

@@ -1,0 +1,48 @@
+// When the pods of a machine count as gone with it.
+
+import assert from 'node:assert/strict';
+import { createLosses } from '../../../../../actors/node/routing/pod-network/lost-machines.ts';
+import type { KnownMachine } from '../../../../../actors/node/routing/pod-network/remote-machines.ts';
+
+const dead: KnownMachine = {
+  node: 'b',
+  peer: 'b',
+  ranges: ['10.244.2.0/24'],
+  isAlive: false,
+  isDead: true,
+  returnsWithinMs: 0,
+  key: undefined,
+  address: undefined,
+  hosts: [],
+};
+
+describe('losses', () => {
+  it('count at once where packets need the peer', () => {
+    const losses = createLosses();
+    losses.take([dead], () => false, 0);
+    assert.deepEqual(losses.gone(0), [dead]);
+    losses.take([{ ...dead, isDead: false, isAlive: true }], () => false, 1);
+    assert.deepEqual(losses.gone(1), []);
+  });
+
+  it('wait for a peer that said when it is back', () => {
+    const losses = createLosses();
+    losses.take([{ ...dead, returnsWithinMs: 30_000 }], () => false, 1_000);
+    assert.equal(losses.gone(1_000).length, 0);
+    assert.equal(losses.dueInMs(1_000), 30_000);
+    assert.equal(losses.gone(31_000).length, 1);
+  });
+
+  it('ask the kernel of the machine where that answers without its peer, again and again', () => {
+    const losses = createLosses();
+    losses.take([dead], () => true, 0);
+    assert.equal(losses.questions(0).length, 1);
+    assert.equal(losses.questions(0).length, 0);
+    losses.answered('b', true, 0);
+    assert.deepEqual(losses.gone(0), []);
+    const againMs = losses.dueInMs(0)!;
+    assert.equal(losses.questions(againMs).length, 1);
+    losses.answered('b', false, againMs);
+    assert.equal(losses.gone(againMs).length, 1);
+  });
+});

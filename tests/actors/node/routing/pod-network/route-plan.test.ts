@@ -1,0 +1,92 @@
+// What the kernel is told so that pods of other machines are reached by their addresses.
+
+import assert from 'node:assert/strict';
+import { linkCommands } from '../../../../../actors/node/routing/pod-network/network-links.ts';
+import { elementsOf } from '../../../../../actors/node/routing/pod-network/pod-elements.ts';
+import {
+  linkAddress,
+  podRoutes,
+} from '../../../../../actors/node/routing/pod-network/route-plan.ts';
+import type {
+  OtherMachine,
+  PodLink,
+} from '../../../../../actors/node/routing/pod-network/route-plan.ts';
+import { createPodWayBoard } from '../../../../../actors/node/routing/pod-network/pod-paths.ts';
+
+const OWN = ['10.244.1.0/24', 'fd00:0:0:1::/64'];
+const links: readonly PodLink[] = ['skein-mesh', 'skein-lan'];
+const carried = { link: 'skein-mesh', mtu: 16_000 } as const;
+const other: OtherMachine = { node: 'b', ranges: ['10.244.2.0/24'], way: carried };
+
+describe('the plan for pods of other machines', () => {
+  it('leads their range to the peer that carries frames', () => {
+    assert.deepEqual(linkCommands(new Map(), podRoutes(OWN, [other], links)), [
+      'bridge fdb replace 0a:58:0a:f4:02:00 dev skein-mesh dst 192.0.0.8 self permanent',
+      'ip neigh replace 10.244.2.0 lladdr 0a:58:0a:f4:02:00 dev skein-mesh nud permanent',
+      'ip route replace 10.244.2.0/24 via 10.244.2.0 dev skein-mesh onlink proto 74 src 10.244.1.0 mtu 16000',
+    ]);
+  });
+
+  it('changes one route when a machine changes its way', () => {
+    const before = podRoutes(OWN, [other], links);
+    const wired = { ...other, way: { link: 'skein-wire', mtu: 1420 } } as const;
+    assert.deepEqual(linkCommands(before, podRoutes(OWN, [wired], links)), [
+      'ip route replace 10.244.2.0/24 dev skein-wire proto 74 src 10.244.1.0 mtu 1420',
+    ]);
+  });
+
+  it('changes one place when a machine moves on a trusted LAN', () => {
+    const at = (lanAddress: string) => podRoutes(OWN, [{ ...other, lanAddress }], links);
+    assert.deepEqual(linkCommands(at('192.168.0.2'), at('192.168.0.9')), [
+      'bridge fdb replace 0a:58:0a:f4:02:00 dev skein-lan dst 192.168.0.9 self permanent',
+    ]);
+  });
+
+  it('removes all of a machine that is gone, the route first', () => {
+    const commands = linkCommands(podRoutes(OWN, [other], links), new Map());
+    assert.equal(commands.length, 3);
+    assert.match(commands[0]!, /^ip route del 10\.244\.2\.0\/24 /);
+  });
+
+  it('leads each family by its own address, and leaves out one that this machine lacks', () => {
+    const both = { ...other, ranges: ['10.244.2.0/24', 'fd00:0:0:2::/64'] };
+    const routesOf = (own: readonly string[]) =>
+      [...podRoutes(own, [both], links).keys()].filter((name) => name.startsWith('route'));
+    assert.deepEqual(routesOf(OWN), ['route 10.244.2.0/24', 'route fd00:0:0:2::/64']);
+    assert.deepEqual(routesOf(OWN.slice(1)), ['route fd00:0:0:2::/64']);
+    const wanted = [...podRoutes(OWN, [both], links).values()].map(({ put }) => put);
+    assert.ok(
+      wanted.some((put) => put.includes('fd00:0:0:2::/64 via fe80::af4:200 dev skein-mesh')),
+    );
+    assert.equal(linkAddress('fd00:1122:3344:5566::/64'), '0a:58:33:44:55:66');
+  });
+});
+
+describe('what the rules know of the network', () => {
+  const facts = { own: ['10.244.1.0/24'], zone: ['10.244.0.0/16'], gone: [], members: [] };
+
+  it('closes the port for frames in the clear to strangers, also while this machine is alone', () => {
+    const { ip, ip6 } = elementsOf({ ...facts, lanPort: 7481 });
+    assert.ok(ip.has('lan-port 7481') && ip6.has('lan-port 7481'));
+    const { ip: closed } = elementsOf({ ...facts, lanPort: undefined });
+    assert.ok(![...closed].some((element) => element.startsWith('lan-port')));
+  });
+});
+
+describe('the board of ways', () => {
+  it('says which addresses are reached, and tells which nodes changed', () => {
+    const board = createPodWayBoard();
+    const told: (readonly string[])[] = [];
+    const stop = board.onChange((nodes) => told.push(nodes));
+    board.show(new Map([['b', OWN]]));
+    board.show(new Map([['b', OWN]]));
+    assert.ok(board.isDirect('b', '10.244.1.7') && board.isDirect('b', 'fd00:0:0:1::7'));
+    assert.ok(!board.isDirect('b', '10.244.2.7') && !board.isDirect('c', '10.244.1.7'));
+    assert.ok(!board.isDirect('b', ''));
+    board.show(new Map());
+    assert.ok(!board.isDirect('b', '10.244.1.7'));
+    stop();
+    board.show(new Map([['b', OWN]]));
+    assert.deepEqual(told, [['b'], ['b']]);
+  });
+});

@@ -1,0 +1,42 @@
+// Copies of a volume while machines die, lines are cut and the log is out of reach, in any order.
+
+import assert from 'node:assert/strict';
+import { createSeededRandom, pick } from '../../../../../runtime/index.ts';
+import { askedSeed } from '../../../../seeds.ts';
+import { createCopyWorld, MACHINES } from './replica-world.ts';
+
+const TURNS = 2_000;
+/** More than enough for any order of the steps that are left. */
+const HEALING_TURNS = 5_000;
+const SEEDS = Number(process.env['SKEIN_SEEDS'] ?? 60);
+
+/** Throws where something is lost, or never comes to rest. */
+function live(seed: number, isAsked = true): void {
+  const random = createSeededRandom(seed);
+  const fail = (why: string): never => assert.fail(`seed ${seed}: ${why}\n${world.story()}`);
+  const world = createCopyWorld(random, fail, isAsked);
+  for (let turn = 0; turn < TURNS; turn++) world.turn();
+  const user = pick(random, MACHINES)!;
+  world.heal(user);
+  let left = HEALING_TURNS;
+  while (!world.isSettled(user) && left-- > 0) world.rest();
+  if (left < 0) fail('it never came to rest');
+  world.judge();
+}
+
+describe('copies/copy-steps', () => {
+  const first = askedSeed ?? 1;
+  const seeds = Array.from({ length: SEEDS }, (_, index) => first + index);
+
+  it('lose nothing that was acknowledged, and go on wherever the pod is once all is well', () => {
+    for (const seed of seeds) live(seed);
+  });
+
+  it('lose much if the log is not asked whether writes may go on', () => {
+    const lossy = Array.from({ length: 30 }, (_, index) => index + 1);
+    assert.throws(
+      () => lossy.forEach((seed) => live(seed, false)),
+      /lacks \d+ acknowledged writes/,
+    );
+  });
+});

@@ -1,0 +1,129 @@
+// The keeper of a machine's copies, beside peers of a later release, and on a full disk.
+
+import assert from 'node:assert/strict';
+import { copiesActor } from '../../../../../actors/node/storage/drbd/replicas-actor.ts';
+import type { CopyDevices } from '../../../../../actors/node/storage/drbd/replica-devices.ts';
+import type { Device } from '../../../../../actors/node/storage/drbd/device.ts';
+import { copiesKey, encodeCopies } from '../../../../../actors/objects/storage/volume-replicas.ts';
+import {
+  createActorSystem,
+  createRingLogger,
+  createSimulation,
+  failed,
+  ok,
+  SkeinError,
+} from '../../../../../runtime/index.ts';
+import type { ActorSystem, Result, SimulatedPeer } from '../../../../../runtime/index.ts';
+import { createStoredObjects } from '../../containers/stored-objects.ts';
+
+const systemOf = ({ clock, random, dispatcher }: SimulatedPeer): ActorSystem => {
+  const log = createRingLogger(clock);
+  const onFailure = (path: string, error: Error): never => {
+    throw new Error(`${path} failed`, { cause: error });
+  };
+  return createActorSystem({ peer: 'peer', clock, random, log, dispatcher, onFailure });
+};
+
+describe('the keeper of copies', () => {
+  it('removes data only if the zone has forgotten its volume, and not if it cannot read the record', async () => {
+    const simulation = createSimulation('copies');
+    const peer = simulation.peer('peer');
+    const objects = createStoredObjects();
+    const { store } = objects;
+    await objects.put('Node', { metadata: { name: 'a' } });
+    const key = copiesKey('pvc-1');
+    store.apply({ compare: [], success: [{ type: 'put', key, value: '{"later":true}' }] });
+    const steps: string[] = [];
+    const devices: CopyDevices = {
+      address: '10.0.0.1',
+      missing: () => Promise.resolve(undefined),
+      canClone: () => Promise.resolve(false),
+      look: () => {
+        const files = steps.length > 0 ? [] : [{ volume: 'pvc-1', number: 0, id: '1' }];
+        const none = { devices: new Map(), connections: new Map(), mounted: new Set<string>() };
+        return Promise.resolve(ok({ files, ...none }));
+      },
+      act: (_place, { type }) => {
+        steps.push(type);
+        return Promise.resolve(ok(undefined));
+      },
+    };
+    const system = systemOf(peer);
+    system.spawn('copies', copiesActor, { node: 'a', store, objects, devices });
+    const pass = () => simulation.run({ untilMs: simulation.nowMs() + 10_000 });
+    await pass();
+    assert.deepEqual(steps, []);
+    store.apply({ compare: [], success: [{ type: 'delete', key }] });
+    await pass();
+    assert.deepEqual(steps, ['remove']);
+    const stopped = system.stop();
+    await pass();
+    await stopped;
+    objects.close();
+  });
+
+  it('lets pods come and go although the volume cannot grow', async () => {
+    const simulation = createSimulation('growth');
+    const peer = simulation.peer('peer');
+    const objects = createStoredObjects();
+    const { store } = objects;
+    for (const name of ['a', 'b']) {
+      const annotations = { 'skein.dev/copies-address': name };
+      await objects.put('Node', { metadata: { name, annotations } });
+    }
+    const value = encodeCopies({
+      number: 0,
+      sizeBytes: 1,
+      growsTo: 2,
+      secret: 'secret-of-a-test',
+      isFormatted: true,
+      copies: ['a', 'b'].map((node) => ({ node, id: node })),
+      current: ['a', 'b'],
+      writer: 'a',
+    });
+    store.apply({ compare: [], success: [{ type: 'put', key: copiesKey('pvc-1'), value }] });
+    const mounted = new Set<string>();
+    let role: Device['role'] = 'Primary';
+    const [connection, disk] = ['Connected', 'UpToDate'];
+    const device = { connection, otherRole: 'Secondary', disk, otherDisk: disk, isFrozen: false };
+    const devices: CopyDevices = {
+      address: 'a',
+      missing: () => Promise.resolve(undefined),
+      canClone: () => Promise.resolve(false),
+      look: () =>
+        Promise.resolve(
+          ok({
+            files: [{ volume: 'pvc-1', number: 0, id: 'a' }],
+            devices: new Map([[0, { ...device, role } as Device]]),
+            connections: new Map([[0, 'b']]),
+            mounted: new Set(mounted),
+          }),
+        ),
+      act: ({ volume }, { type }) => {
+        if (type === 'enlarge') {
+          return Promise.resolve(failed(new SkeinError('unavailable', 'the disk is full')));
+        }
+        if (type === 'mount') mounted.add(volume);
+        if (type === 'unmount') mounted.delete(volume);
+        if (type === 'demote') role = 'Secondary';
+        return Promise.resolve(ok(undefined));
+      },
+    };
+    const system = systemOf(peer);
+    const keeper = system.spawn('copies', copiesActor, { node: 'a', store, objects, devices });
+    const pass = () => simulation.run({ untilMs: simulation.nowMs() + 60_000 });
+    await pass();
+    for (const wish of ['here', 'away'] as const) {
+      let outcome: Result<void> | undefined;
+      const settle = (done: Result<void>): void => void (outcome = done);
+      keeper.tell({ type: 'wish', volume: 'pvc-1', wish, settle });
+      await pass();
+      assert.deepEqual([wish, outcome], [wish, ok(undefined)]);
+      assert.equal(mounted.size, wish === 'here' ? 1 : 0);
+    }
+    const stopped = system.stop();
+    await pass();
+    await stopped;
+    objects.close();
+  });
+});

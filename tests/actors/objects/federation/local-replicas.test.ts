@@ -1,0 +1,150 @@
+// How copies are shared: every part of the zones that hears itself runs all, whatever is lost, and gives up none early.
+
+import { deepEqual, equal, ok } from 'node:assert/strict';
+import * as fc from 'fast-check';
+import { copiesHere, divide } from '../../../../actors/objects/federation/local-replicas.ts';
+import type { Absence, Absences } from '../../../../actors/objects/federation/local-replicas.ts';
+import type { Shares } from '../../../../actors/objects/federation/zone-records.ts';
+
+const ZONES = ['aws', 'office', 'oslo', 'paris', 'tokyo'] as const;
+const sum = (numbers: Iterable<number>): number => [...numbers].reduce((a, b) => a + b, 0);
+
+const silent: Absence = { state: 'silent', covered: 1 };
+const drained: Absence = { state: 'drained', covered: 1 };
+
+/** Shares over the first zones, whose stand-ins need not even add up. */
+const sharings = fc
+  .record({
+    zones: fc.integer({ min: 1, max: ZONES.length }),
+    copies: fc.array(fc.nat({ max: 20 }), { minLength: 5, maxLength: 5 }),
+    standIns: fc.array(fc.array(fc.nat({ max: 20 }), { minLength: 5, maxLength: 5 }), {
+      minLength: 5,
+      maxLength: 5,
+    }),
+  })
+  .map(({ zones, copies, standIns }): Shares => {
+    const names = ZONES.slice(0, zones);
+    const byZone = (numbers: readonly number[], but?: string): Record<string, number> =>
+      Object.fromEntries(
+        names.flatMap((zone, at) => (zone === but ? [] : [[zone, numbers[at]!] as const])),
+      );
+    return {
+      generation: 1,
+      copies: byZone(copies),
+      standIns: Object.fromEntries(names.map((zone, at) => [zone, byZone(standIns[at]!, zone)])),
+    };
+  });
+
+/** To which part of a broken network each zone belongs. */
+const partings = fc.array(fc.nat({ max: 2 }), { minLength: 5, maxLength: 5 });
+
+/** What a zone's log says while those of other parts are silent. */
+const seenFrom = (self: string, parts: readonly number[], others: Absences = new Map()): Absences =>
+  new Map([
+    ...others,
+    ...ZONES.filter((_, at) => parts[at] !== parts[ZONES.indexOf(self as 'aws')]).map(
+      (zone) => [zone, silent] as const,
+    ),
+  ]);
+
+const nothing = { here: 0, availableIn: () => 0 };
+
+describe('copies of a shared workload', () => {
+  const shares: Shares = {
+    generation: 7,
+    copies: { aws: 0, office: 12, paris: 8 },
+    standIns: { office: { paris: 7, aws: 5 }, paris: { aws: 8 } },
+  };
+  const inEach = (absences: Absences) =>
+    Object.keys(shares.copies).map((zone) => copiesHere(shares, zone, absences, nothing));
+
+  it('run where the shares say, and at the stand-ins of a silent zone', () => {
+    deepEqual(inEach(new Map()), [0, 12, 8]);
+    equal(copiesHere(shares, 'paris', new Map([['office', silent]]), nothing), 15);
+    equal(copiesHere(shares, 'aws', new Map([['office', silent]]), nothing), 5);
+  });
+
+  it('pass to the next when a stand-in is silent, too', () => {
+    const lost = new Map([
+      ['office', silent],
+      ['paris', silent],
+    ]);
+    equal(copiesHere(shares, 'aws', lost, nothing), 20);
+  });
+
+  it('are covered less and less while a zone returns', () => {
+    const at = (covered: number) =>
+      copiesHere(shares, 'paris', new Map([['office', { state: 'returning', covered }]]), nothing);
+    deepEqual([1, 0.75, 0.5, 0.25].map(at), [15, 14, 12, 10]);
+  });
+
+  it('leave a drained zone, unless no other is there', () => {
+    const emptied = new Map([['office', drained]]);
+    deepEqual(inEach(emptied), [5, 0, 15]);
+    const alone = new Map([...emptied, ['aws', silent], ['paris', silent]] as const);
+    equal(copiesHere(shares, 'office', alone, nothing), 20);
+  });
+
+  it('make one sum in every part that hears itself, however the zones are parted', () => {
+    fc.assert(
+      fc.property(sharings, partings, (given, parts) => {
+        const all = sum(Object.values(given.copies));
+        const zones = Object.keys(given.copies);
+        for (const part of new Set(zones.map((_, at) => parts[at]))) {
+          const together = zones.filter((_, at) => parts[at] === part);
+          const runs = together.map((zone) =>
+            copiesHere(given, zone, seenFrom(zone, parts), nothing),
+          );
+          equal(sum(runs), all);
+        }
+      }),
+    );
+  });
+
+  it('are never too few while zones return or are emptied', () => {
+    const states = fc.array(
+      fc.oneof(
+        fc.constant(undefined),
+        fc.constant(drained),
+        fc
+          .constantFrom(1, 0.75, 0.5, 0.25)
+          .map((covered): Absence => ({ state: 'returning', covered })),
+      ),
+      { minLength: 5, maxLength: 5 },
+    );
+    fc.assert(
+      fc.property(sharings, partings, states, (given, parts, absences) => {
+        const all = sum(Object.values(given.copies));
+        const zones = Object.keys(given.copies);
+        const known = new Map(
+          ZONES.flatMap((zone, at) => (absences[at] === undefined ? [] : [[zone, absences[at]]])),
+        );
+        const together = zones.filter((_, at) => parts[at] === parts[0]);
+        const runs = together.map((zone) =>
+          copiesHere(given, zone, seenFrom(zone, parts, known), nothing),
+        );
+        ok(sum(runs) >= all, `${sum(runs)} of ${all}`);
+      }),
+    );
+  });
+
+  it('are given up only when others are available instead', () => {
+    const counts = fc.array(fc.nat({ max: 40 }), { minLength: 5, maxLength: 5 });
+    fc.assert(
+      fc.property(sharings, sharings, counts, (before, given, told) => {
+        const all = sum(Object.values(given.copies));
+        const available = (zone: string) => told[ZONES.indexOf(zone as 'aws')]!;
+        for (const self of Object.keys(given.copies)) {
+          const here = before.copies[self] ?? 0;
+          const next = copiesHere(given, self, new Map(), { here, availableIn: available });
+          const wanted = divide(given, self, new Map());
+          const elsewhere = sum(
+            [...wanted].map(([zone, n]) => (zone === self ? 0 : Math.min(n, available(zone)))),
+          );
+          ok(next >= Math.min(here, all - elsewhere), 'too many were given up');
+          ok(next <= Math.max(here, given.copies[self]!), 'it grew without a need');
+        }
+      }),
+    );
+  });
+});

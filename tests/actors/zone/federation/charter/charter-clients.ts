@@ -1,0 +1,42 @@
+// Zones in memory, each with a log and one peer, whose desks agree on charters over ties that can be cut.
+
+import { createCharterDesk } from '../../../../../actors/zone/federation/charter/charter-client.ts';
+import type { CharterDesk } from '../../../../../actors/objects/federation/charter.ts';
+import { levelKey, NEWEST_LEVEL } from '../../../../../consensus/index.ts';
+import { createSeededRandom, createSystemClock, ok } from '../../../../../runtime/index.ts';
+import { createTiedZones } from '../../../../mesh/federation/memory-federation.ts';
+import type { TiedZones } from '../../../../mesh/federation/memory-federation.ts';
+import { createMemoryStore } from '../../../objects/memory-store.ts';
+import type { MemoryStore } from '../../../objects/memory-store.ts';
+import { judgedStore, judgeOf } from '../../write-guard/guarded-store.ts';
+
+export const entryOf = (name: string) => ({
+  cluster: `cluster-${name}`,
+  membershipKey: '',
+  apiAuthority: '',
+  addresses: [],
+});
+
+export interface TiedDesks {
+  readonly ties: TiedZones;
+  readonly stores: ReadonlyMap<string, MemoryStore>;
+  readonly desks: ReadonlyMap<string, CharterDesk>;
+}
+
+export function createTiedDesks(names: readonly string[]): TiedDesks {
+  const ties = createTiedZones(names);
+  const clock = createSystemClock();
+  const stores = new Map<string, MemoryStore>();
+  const desks = new Map<string, CharterDesk>();
+  for (const name of names) {
+    const memory = createMemoryStore();
+    const level = { type: 'put', key: levelKey, value: String(NEWEST_LEVEL) } as const;
+    memory.apply({ compare: [], success: [level] });
+    stores.set(name, memory);
+    const store = judgedStore(memory, 'peer', judgeOf(memory, clock));
+    const random = createSeededRandom(1);
+    const entry = () => ok(entryOf(name));
+    desks.set(name, createCharterDesk({ store, ties: ties.of(name), clock, random, name, entry }));
+  }
+  return { ties, stores, desks };
+}

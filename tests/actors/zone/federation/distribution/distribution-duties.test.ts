@@ -1,0 +1,130 @@
+// The duties that decide shares, note silent zones and count who serves, in a home with one other zone.
+
+import { deepEqual, equal } from 'node:assert/strict';
+import { answerOffers } from '../../../../../actors/zone/federation/distribution/offer-cache.ts';
+import { sharesDuties } from '../../../../../actors/zone/federation/distribution/distribution-duties.ts';
+import { charterKey, ownZoneKey } from '../../../../../actors/objects/federation/charter.ts';
+import type { Charter } from '../../../../../actors/objects/federation/charter.ts';
+import {
+  countsOf,
+  sharesOf,
+  standingOf,
+} from '../../../../../actors/objects/federation/zone-records.ts';
+import type { OfferQuestion } from '../../../../../actors/objects/federation/capacity-offers.ts';
+import { createTiedZones } from '../../../../mesh/federation/memory-federation.ts';
+import { createCluster, testDeployment, testService } from '../../replication/cluster.ts';
+
+const web = { resource: 'deployments', namespace: 'default', name: 'web' } as const;
+const entry = { cluster: 'c', membershipKey: '', apiAuthority: '', addresses: [] };
+const charter: Charter = {
+  epoch: 1,
+  version: 1,
+  voters: ['paris'],
+  zones: { office: entry, paris: entry },
+  namespaces: { default: { home: 'paris', term: 1 } },
+};
+
+/** Paris, which hears the office or not. */
+async function openParis(seed: number) {
+  const cluster = await createCluster(seed, ['one', 'two']);
+  const office = { isHeard: true, sinceMs: 0 };
+  const listeners = new Set<() => void>();
+  const tied = createTiedZones(['office', 'paris']);
+  const offerHere = ({ count }: OfferQuestion) => ({
+    fits: [{ count, price: 0 }],
+    runs: [],
+    isPriced: false,
+  });
+  answerOffers({ offerHere, ties: tied.of('office') });
+  const ties = {
+    ...tied.of('paris'),
+    zones: () => [{ name: 'office', news: undefined, roundTripMs: 1, ...office }],
+    onZones: (changed: () => void) => {
+      listeners.add(changed);
+      return () => listeners.delete(changed);
+    },
+  };
+  for (const peer of cluster.peers)
+    peer.sit(sharesDuties({ ...peer, ties, clock: peer.simulated.clock, offerHere }));
+  const hear = (isHeard: boolean): void => {
+    Object.assign(office, { isHeard, sinceMs: cluster.eye().simulated.clock.monotonicMs() });
+    listeners.forEach((changed) => changed());
+  };
+  const tie = () =>
+    cluster.memory.transact({
+      compare: [],
+      success: [
+        { type: 'put', key: charterKey, value: JSON.stringify(charter) },
+        { type: 'put', key: ownZoneKey, value: 'paris' },
+      ],
+    });
+  const { view } = cluster.memory;
+  return { ...cluster, hear, tie, view, copies: () => sharesOf(view, web)?.copies };
+}
+
+describe('duties of a zone that shares its work', () => {
+  it('leave what runs where it is when a namespace is shared, and share what is added', async () => {
+    const paris = await openParis(1);
+    await paris.create('Deployment', testDeployment('web', 3));
+    await paris.until('all run here', () => paris.readyPods().length === 3);
+    await paris.tie();
+    await paris.until('it is shared', () => paris.copies() !== undefined);
+    deepEqual(paris.copies(), { office: 1, paris: 2 });
+    await paris.change('Deployment', 'web', (old) => ({
+      ...old,
+      spec: { ...old.spec!, replicas: 6 },
+    }));
+    await paris.until('it has grown', () => paris.copies()?.['office'] === 3);
+    await paris.run(10_000);
+    equal(paris.readyPods().length, 3);
+  });
+
+  it('run the copies of a zone 30 s after it fell silent, and write nothing after that', async () => {
+    const paris = await openParis(2);
+    await paris.tie();
+    await paris.create('Deployment', testDeployment('web', 4));
+    await paris.until('two run here', () => paris.readyPods().length === 2);
+    paris.hear(false);
+    await paris.run(29_000);
+    equal(standingOf(paris.view, 'office'), undefined);
+    equal(paris.readyPods().length, 2);
+    await paris.until('all run here', () => paris.readyPods().length === 4, 15_000);
+    deepEqual(paris.copies(), { office: 2, paris: 2 });
+    await paris.run(10_000);
+    const revision = paris.view.revision();
+    await paris.run(3_600_000);
+    equal(paris.view.revision(), revision);
+  });
+
+  it('start the copies of a lost zone by priority, in waves', async () => {
+    const paris = await openParis(4);
+    await paris.tie();
+    const priority = { metadata: { name: 'high' }, value: 1_000 };
+    await paris.create('PriorityClass', priority);
+    const { template } = testDeployment('web', 1).spec!;
+    const urgent = { ...template.spec!, priorityClassName: 'high' };
+    await paris.create('Deployment', testDeployment('early', 30));
+    await paris.create(
+      'Deployment',
+      testDeployment('web', 30, { template: { ...template, spec: urgent } }),
+    );
+    const readyOf = (name: string): number =>
+      paris.readyPods().filter(({ metadata }) => metadata?.labels?.['app'] === name).length;
+    await paris.until('half of each runs here', () => readyOf('web') + readyOf('early') === 30);
+    paris.hear(false);
+    await paris.until('a wave begins', () => readyOf('web') > 15, 40_000);
+    equal(readyOf('early'), 15);
+    await paris.until('all run here', () => readyOf('web') + readyOf('early') === 60, 15_000);
+    equal(standingOf(paris.view, 'office')?.wave, undefined);
+  });
+
+  it('count the pods that serve, for the other zones', async () => {
+    const paris = await openParis(3);
+    await paris.tie();
+    await paris.create('Service', testService('web'));
+    const counts = () => countsOf(paris.view, 'paris', { ...web, resource: 'services' });
+    await paris.until('nobody serves', () => counts()?.ready === 0);
+    await paris.create('Deployment', testDeployment('web', 4));
+    await paris.until('two serve', () => counts()?.ready === 2);
+  });
+});

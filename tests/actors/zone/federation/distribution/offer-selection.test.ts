@@ -1,0 +1,117 @@
+// Where copies go by price, order and room, and what happens when room or money ends.
+
+import { deepEqual, equal, ok } from 'node:assert/strict';
+import * as fc from 'fast-check';
+import type { Offer, Tranche } from '../../../../../actors/objects/federation/capacity-offers.ts';
+import { decideShares } from '../../../../../actors/zone/federation/distribution/replica-distribution.ts';
+import type { ShareWish } from '../../../../../actors/zone/federation/distribution/replica-distribution.ts';
+
+const ZONES = ['paris', 'aws', 'office'];
+
+const offer = (
+  fits: readonly (readonly [number, number])[],
+  runs: readonly (readonly [number, number])[] = [],
+): Offer => {
+  const tranches = (pairs: readonly (readonly [number, number])[]): Tranche[] =>
+    pairs.map(([count, price]) => ({ count, price }));
+  return { fits: tranches(fits), runs: tranches(runs), isPriced: true };
+};
+
+const wish = (
+  replicas: number,
+  offers: Readonly<Record<string, Offer>>,
+  change: Partial<ShareWish> & { readonly prefer?: 'even' | 'order' } = {},
+): ShareWish => ({
+  replicas,
+  atLeast: 2,
+  zones: ZONES,
+  money: Infinity,
+  ...change,
+  market: {
+    prefer: change.prefer ?? 'cheapest',
+    zones: ZONES,
+    offers: new Map(Object.entries(offers)),
+    asked: 24,
+  },
+});
+
+/** An office with room for 13, a large cloud that is cheap and one that is dear. */
+const office = offer([[13, 0]]);
+const paris = offer([[24, 0.009]]);
+const aws = offer([[24, 0.031]]);
+
+describe('the market of zones', () => {
+  it('fills the cheapest first, but for a tenth of its room, and has stand-ins in the same order', () => {
+    const { copies, standIns, prices } = decideShares({}, wish(20, { office, paris, aws }));
+    deepEqual(copies, { aws: 0, office: 11, paris: 9 });
+    deepEqual(standIns, { office: { paris: 11 }, paris: { office: 9 } });
+    deepEqual(prices, { aws: 0.031, office: 0, paris: 0.009 });
+  });
+
+  it('takes copies away where they cost most, and keeps a second zone', () => {
+    const before = { copies: { aws: 2, office: 11, paris: 7 } };
+    const offers = {
+      office: offer([], [[11, 0]]),
+      paris: offer([[24, 0.009]], [[7, 0.009]]),
+      aws: offer([[24, 0.031]], [[2, 0.031]]),
+    };
+    deepEqual(decideShares(before, wish(15, offers)).copies, { aws: 0, office: 11, paris: 4 });
+    deepEqual(decideShares(before, wish(3, offers)).copies, { aws: 0, office: 2, paris: 1 });
+  });
+
+  it('follows an order that somebody has given', () => {
+    const zones = ['office', 'aws', 'paris'];
+    const given = wish(20, { office, paris, aws }, { prefer: 'order', zones });
+    const { copies } = decideShares({}, { ...given, market: { ...given.market, zones } });
+    deepEqual(copies, { aws: 9, office: 11, paris: 0 });
+  });
+
+  it('gives nothing to a zone that did not answer', () => {
+    const { copies } = decideShares({}, wish(4, { paris, aws }, { prefer: 'even' }));
+    deepEqual(copies, { aws: 2, office: 0, paris: 2 });
+  });
+
+  it('leads copies elsewhere that have no room where they should run', () => {
+    const before = decideShares({}, wish(20, { office, paris, aws }));
+    const offers = { office: offer([], [[6, 0]]), paris, aws };
+    const next = decideShares(before, wish(20, offers));
+    deepEqual(next.copies, { aws: 0, office: 6, paris: 14 });
+    const full = { office: offer([], [[6, 0]]), paris: offer([], [[9, 0.009]]), aws: offer([]) };
+    deepEqual(decideShares(before, wish(20, full)).copies, before.copies);
+  });
+
+  it('stops where the money ends', () => {
+    const { copies, unpaid } = decideShares({}, wish(20, { office, paris, aws }, { money: 0.05 }));
+    deepEqual(copies, { aws: 0, office: 11, paris: 5 });
+    equal(unpaid, 4);
+    const kept = { copies: { aws: 0, office: 11, paris: 9 } };
+    const poor = wish(20, { office: offer([], [[11, 0]]), paris, aws }, { money: -1 });
+    deepEqual(decideShares(kept, poor).copies, kept.copies);
+  });
+
+  it('gives each copy one place, and never more than there is room for while others have some', () => {
+    const offers = fc.record({
+      office: fc.tuple(fc.nat({ max: 24 }), fc.nat({ max: 3 })),
+      paris: fc.tuple(fc.nat({ max: 24 }), fc.nat({ max: 3 })),
+      aws: fc.tuple(fc.nat({ max: 24 }), fc.nat({ max: 3 })),
+    });
+    const preferences = fc.constantFrom('even', 'order', undefined);
+    fc.assert(
+      fc.property(offers, fc.integer({ min: 2, max: 20 }), preferences, (rooms, size, prefer) => {
+        const given = Object.entries(rooms).map(([zone, one]) => [zone, offer([one])] as const);
+        const { copies, unpaid } = decideShares(
+          {},
+          wish(size, Object.fromEntries(given), prefer && { prefer }),
+        );
+        equal(unpaid, 0);
+        equal(
+          Object.values(copies).reduce((a, b) => a + b, 0),
+          size,
+        );
+        const room = Object.values(rooms).reduce((sum, [count]) => sum + count, 0);
+        const over = Object.entries(rooms).filter(([zone, [count]]) => copies[zone]! > count);
+        ok(room < size || over.length === 0, JSON.stringify(copies));
+      }),
+    );
+  });
+});

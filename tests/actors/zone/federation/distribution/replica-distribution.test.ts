@@ -1,0 +1,79 @@
+import { deepEqual, equal, ok } from 'node:assert/strict';
+import * as fc from 'fast-check';
+import { decideShares } from '../../../../../actors/zone/federation/distribution/replica-distribution.ts';
+import type { ShareWish } from '../../../../../actors/zone/federation/distribution/replica-distribution.ts';
+
+const ZONES = ['paris', 'aws', 'office'];
+const wish = (replicas: number, change: { zones?: string[]; open?: string[] } = {}): ShareWish => {
+  const { zones = ZONES, open = zones } = change;
+  return {
+    replicas,
+    atLeast: 2,
+    zones,
+    market: { prefer: 'even', zones: open, offers: undefined, asked: replicas },
+    money: Infinity,
+  };
+};
+const sum = (copies: Readonly<Record<string, number>>): number =>
+  Object.values(copies).reduce((a, b) => a + b, 0);
+
+describe('shares of a workload', () => {
+  it('are even, and each zone has stand-ins for all of its copies', () => {
+    const { copies, standIns } = decideShares({}, wish(7));
+    deepEqual(copies, { aws: 2, office: 2, paris: 3 });
+    deepEqual(standIns['paris'], { aws: 2, office: 1 });
+    deepEqual(decideShares({}, wish(1)), {
+      unpaid: 0,
+      copies: { aws: 0, office: 0, paris: 1 },
+      standIns: { paris: { aws: 1 } },
+    });
+  });
+
+  it('leave what runs where it is, but for a copy in a second zone', () => {
+    const before = { copies: { paris: 6 } };
+    deepEqual(decideShares(before, wish(6)).copies, { aws: 1, office: 0, paris: 5 });
+    deepEqual(decideShares(before, wish(9)).copies, { aws: 2, office: 1, paris: 6 });
+  });
+
+  it('give nothing new to silent zones, and take nothing from them for being silent', () => {
+    const open = ['paris', 'aws'];
+    const before = { copies: { aws: 2, office: 2, paris: 2 } };
+    deepEqual(decideShares(before, wish(6, { open })).copies, before.copies);
+    deepEqual(decideShares(before, wish(8, { open })).copies, { aws: 3, office: 2, paris: 3 });
+  });
+
+  it('leave a zone that may not have the namespace any more', () => {
+    const zones = ['paris', 'aws'];
+    const before = decideShares({}, wish(6));
+    const next = decideShares(before, wish(6, { zones }));
+    deepEqual(next, {
+      unpaid: 0,
+      copies: { aws: 3, paris: 3 },
+      standIns: { aws: { paris: 3 }, paris: { aws: 3 } },
+    });
+  });
+
+  it('move nothing that need not move, whatever the size', () => {
+    const sizes = fc.array(fc.oneof(fc.nat({ max: 30 }), fc.nat({ max: 2_000_000_000 })), {
+      minLength: 2,
+      maxLength: 6,
+    });
+    fc.assert(
+      fc.property(sizes, (replicas) => {
+        let before = decideShares({}, wish(replicas[0]!));
+        for (const size of replicas.slice(1)) {
+          const next = decideShares(before, wish(size));
+          equal(sum(next.copies), size);
+          const changes = ZONES.map((zone) => next.copies[zone]! - before.copies[zone]!);
+          const isGrowing = size >= sum(before.copies);
+          ok(changes.every((change) => (isGrowing ? change >= 0 : change <= 0)));
+          const having = ZONES.filter((zone) => next.copies[zone]! > 0).length;
+          ok(having >= Math.min(2, size));
+          for (const zone of ZONES) equal(sum(next.standIns[zone] ?? {}), next.copies[zone]);
+          deepEqual(decideShares(next, wish(size)), next);
+          before = next;
+        }
+      }),
+    );
+  });
+});

@@ -1,0 +1,144 @@
+// What the home of a namespace writes is the same in every zone that has the namespace.
+
+import assert from 'node:assert/strict';
+import { ADOPT, PLACEMENT_NAME } from '../../../../../actors/kinds/skein/placement.ts';
+import {
+  acceptedKey,
+  findingOf,
+} from '../../../../../actors/zone/federation/mirroring/mirror-conflict.ts';
+import { originOf } from '../../../../../actors/objects/federation/mirror-origins.ts';
+import { createTiedClusters, SHOP } from './federated-clusters.ts';
+import type { TiedClusters } from './federated-clusters.ts';
+
+const template = {
+  metadata: { labels: { app: 'web' } },
+  spec: { containers: [{ name: 'main', image: 'web:1' }] },
+};
+const web = { spec: { replicas: 3, selector: { matchLabels: { app: 'web' } }, template } };
+const service = { spec: { ports: [{ port: 80 }], selector: { app: 'web' } } };
+
+describe('a shared namespace', () => {
+  let zones: TiedClusters;
+  const data = (zone: string, name = 'settings') => zones.at(zone).get('ConfigMap', name)?.data;
+
+  beforeEach(async () => {
+    zones = await createTiedClusters(1, ['paris', 'office']);
+    await zones.at('paris').create('Namespace', SHOP);
+    await zones.at('paris').create('ConfigMap', 'settings', { data: { a: '1' } });
+  });
+
+  it('is copied, and what its home changes and deletes follows', async () => {
+    const [paris, office] = [zones.at('paris'), zones.at('office')];
+    await paris.create('Deployment', 'web', web);
+    await paris.create('Service', 'web', service);
+    zones.share();
+    await zones.until('all is there', () => office.get('Service', 'web') !== undefined);
+    const [there, here] = [paris.get('Deployment', 'web')!, office.get('Deployment', 'web')!];
+    assert.deepEqual(here.spec, there.spec);
+    assert.deepEqual(
+      { ...here.metadata, resourceVersion: '' },
+      { ...there.metadata, resourceVersion: '' },
+    );
+    assert.match(office.get('Service', 'web')?.spec?.clusterIP ?? '', /^10\./);
+    await paris.change('ConfigMap', 'settings', { data: { a: '2' } });
+    await zones.until('the change is there', () => data('office')?.['a'] === '2');
+    assert.equal(
+      originOf(office.zone.memory.view, '/registry/configmaps/shop/settings'),
+      Number(paris.get('ConfigMap', 'settings')?.metadata?.resourceVersion),
+    );
+    await paris.remove('ConfigMap', 'settings');
+    await zones.until('it is gone', () => data('office') === undefined);
+  });
+
+  it('costs nothing when nothing changes', async () => {
+    zones.share();
+    await zones.until('all is there', () => data('office') !== undefined);
+    await zones.run(2_000);
+    const revisions = () =>
+      ['paris', 'office'].map((name) => zones.at(name).zone.memory.view.revision());
+    const before = revisions();
+    await zones.run(60_000);
+    assert.deepEqual(revisions(), before);
+  });
+
+  const revision = (zone: string): number => zones.at(zone).zone.memory.view.revision();
+  const finding = (zone: string) => findingOf(zones.at('paris').zone.memory.view, zone, SHOP);
+
+  it('is followed by a zone that was away, though the log has forgotten what happened', async () => {
+    const paris = zones.at('paris');
+    await paris.create('ConfigMap', 'old', {});
+    zones.share();
+    await zones.until(
+      'old is there',
+      () => zones.at('office').get('ConfigMap', 'old') !== undefined,
+    );
+    zones.ties.cut('paris', 'office');
+    await paris.change('ConfigMap', 'settings', { data: { a: '2' } });
+    await paris.remove('ConfigMap', 'old');
+    await paris.create('ConfigMap', 'new', {});
+    await zones.run(2_000);
+    assert.equal(data('office')?.['a'], '1');
+    paris.zone.memory.compact(revision('paris'));
+    zones.ties.heal('paris', 'office');
+    await zones.until('the change is there', () => data('office')?.['a'] === '2');
+    const names = () =>
+      zones
+        .at('office')
+        .objects.view.list('ConfigMap', SHOP)
+        .map(({ metadata }) => metadata?.name);
+    await zones.until('old is gone', () => names().join() === 'new,settings');
+  });
+
+  it('keeps the copies when its home has lost most of it, until somebody accepts that', async () => {
+    const paris = zones.at('paris');
+    const office = zones.at('office');
+    const many = Array.from({ length: 15 }, (_, index) => `map-${index}`);
+    for (const name of many) await paris.create('ConfigMap', name);
+    zones.share();
+    const left = () => office.objects.view.list('ConfigMap', SHOP).length;
+    await zones.until('all is there', () => left() === 16);
+    zones.ties.cut('paris', 'office');
+    for (const name of many) await paris.remove('ConfigMap', name);
+    paris.zone.memory.compact(revision('paris'));
+    zones.ties.heal('paris', 'office');
+    await zones.until('the home is told', () => finding('office')?.lacking?.count === 15);
+    assert.equal(left(), 16);
+    await paris.change('ConfigMap', 'settings', { data: { a: '2' } });
+    await zones.until('changes go on', () => data('office')?.['a'] === '2');
+    const accepted = { type: 'put', key: acceptedKey(SHOP), value: '' } as const;
+    office.zone.memory.apply({ compare: [], success: [accepted] });
+    await zones.until('they are gone', () => left() === 1);
+    await zones.until('the home is told', () => finding('office') === undefined);
+    assert.equal(office.zone.memory.view.get(acceptedKey(SHOP)), undefined);
+  });
+
+  it('is left alone where other objects have its names, until they may be taken over', async () => {
+    const [paris, office] = [zones.at('paris'), zones.at('office')];
+    await office.create('Namespace', SHOP);
+    await office.create('ConfigMap', 'settings', { data: { mine: 'yes' } });
+    await paris.create('ConfigMap', 'other');
+    await paris.create('Placement', PLACEMENT_NAME);
+    zones.share();
+    await zones.until('the home is told', () => finding('office')?.conflicts !== undefined);
+    assert.deepEqual(finding('office')?.conflicts, { names: ['ConfigMap settings'], count: 1 });
+    assert.equal(office.get('ConfigMap', 'other'), undefined);
+    await paris.change('Placement', PLACEMENT_NAME, {
+      metadata: { annotations: { [ADOPT]: 'office' } },
+    });
+    await zones.until('it is taken over', () => data('office')?.['a'] === '1');
+    await zones.until('the rest came', () => office.get('ConfigMap', 'other') !== undefined);
+    await zones.until('the home is told', () => finding('office') === undefined);
+  });
+
+  it('ends where it is shared no more, and data stays', async () => {
+    const [paris, office] = [zones.at('paris'), zones.at('office')];
+    zones.share();
+    await zones.until('all is there', () => data('office') !== undefined);
+    zones.share({ zones: ['paris'] });
+    await zones.until('the copies are gone', () => data('office') === undefined);
+    const namespace = () => office.get('Namespace', SHOP)?.metadata?.deletionTimestamp;
+    await zones.until('the namespace ends', () => namespace() !== undefined);
+    assert.equal(data('paris')?.['a'], '1');
+    assert.equal(paris.get('Namespace', SHOP)?.metadata?.deletionTimestamp, undefined);
+  });
+});

@@ -1,0 +1,251 @@
+// Alerts of a whole zone in virtual time: every fault is told once, whoever has the duties, and calm days tell nothing.
+
+import assert from 'node:assert/strict';
+import { Readable } from 'node:stream';
+import type { Pod } from 'kubernetes-types/core/v1.d.ts';
+import type { Store, Transaction } from '../../../../consensus/index.ts';
+import { FIRING_LIMIT, firingKey, silencesPrefix } from '../../../../actors/zone/health/alert.ts';
+import { alertDuties } from '../../../../actors/zone/health/alert-duties.ts';
+import type { Findings } from '../../../../actors/zone/health/finding-alerts.ts';
+import type { Notice } from '../../../../actors/zone/health/notification.ts';
+import { silenceKey } from '../../../../actors/zone/health/silences.ts';
+import { TELLING_DUTY } from '../../../../actors/zone/health/delivery.ts';
+import { dutyKey, parseHolder } from '../../../../actors/zone/duties/duty.ts';
+import { timestamp } from '../../../../actors/kinds/meta/meta.ts';
+import type { AlertReceiver } from '../../../../actors/kinds/skein/alert-receiver-fields.ts';
+import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import type { Cluster } from '../replication/cluster.ts';
+import { createCluster, testDeployment, testService } from '../replication/cluster.ts';
+
+const SECOND = 1_000;
+const MINUTE = 60 * SECOND;
+
+const phone: AlertReceiver = {
+  metadata: { name: 'phone', uid: 'phone', generation: 1 },
+  spec: { type: 'ntfy', url: 'https://ntfy.example.org/skein', severity: 'warning' },
+};
+
+interface Watched {
+  readonly cluster: Cluster;
+  readonly heard: Notice[];
+  readonly world: { isAway: boolean; found: Findings };
+  /** How many messages say this. */
+  readonly timesTold: (words: string) => number;
+}
+
+async function watched(
+  seed: number,
+  names: readonly string[],
+  isBroken: (pod: Pod) => boolean = () => false,
+  withStore = (store: Store): Store => store,
+): Promise<Watched> {
+  const heard: Notice[] = [];
+  const world: Watched['world'] = { isAway: false, found: { findings: [], absent: [] } };
+  const cluster = await createCluster(seed, names, {
+    isBroken,
+    duties: ({ store, objects }) =>
+      alertDuties(withStore(store), objects, {
+        tell: async (_receiver, notice) => {
+          if (world.isAway || notice?.title.includes('refused') === true)
+            return failed(new SkeinError('unavailable', 'nobody there'));
+          if (notice !== undefined) heard.push(notice);
+          return ok(undefined);
+        },
+        place: () => ({ cluster: 'office', dashboard: 'https://one.test/ui/' }),
+        examine: async () => world.found,
+        readLog: async () => ok(Readable.from([Buffer.from('first\nno \u001bdatabase\n')])),
+      }),
+  });
+  await cluster.create('AlertReceiver', phone);
+  const timesTold = (words: string): number =>
+    heard.filter(({ title, text }) => `${title}\n${text}`.includes(words)).length;
+  return { cluster, heard, world, timesTold };
+}
+
+const holderOf = ({ memory }: Cluster): string =>
+  parseHolder(memory.view.get(dutyKey(TELLING_DUTY))?.value ?? '')?.peer ?? '';
+
+describe('alerts', () => {
+  it('tell of a lost machine once, also when whoever tells it is lost, and that it is back', async () => {
+    const { cluster, heard, timesTold } = await watched(1, ['one', 'two', 'three', 'four', 'five']);
+    await cluster.create('Deployment', testDeployment('web', 6));
+    await cluster.create('Service', testService('web'));
+    await cluster.until('all run', () => cluster.readyPods().length === 6);
+    const lost = ['five', 'four', 'three'].find((name) => name !== holderOf(cluster))!;
+    cluster.setMember(lost, 'dead');
+    await cluster.run(75 * SECOND);
+    assert.equal(heard.length, 0);
+    const teller = holderOf(cluster);
+    if (teller !== 'one') cluster.kill(teller);
+    await cluster.until('it is told', () => timesTold(`Machine ${lost} is lost`) > 0, 3 * MINUTE);
+    assert.match(heard[0]!.title, /^\[office\] Machine \w+ is lost/);
+    assert.match(heard[0]!.text, /To do: Start it, or its peer/);
+    await cluster.run(5 * MINUTE);
+    cluster.setMember(lost, 'alive');
+    await cluster.until('its return is told', () => timesTold('Over: Machine') > 0, 10 * MINUTE);
+    assert.equal(timesTold(`Machine ${lost} is lost`) - timesTold(`Over: Machine ${lost}`), 1);
+    assert.equal(timesTold('web'), 0, 'its pods run elsewhere');
+  });
+
+  it('tell of a workload that does not get its pods, once for all of them', async () => {
+    const { cluster, heard } = await watched(2, ['one', 'two'], (pod) =>
+      pod.metadata!.name!.startsWith('broken'),
+    );
+    await cluster.create('Deployment', testDeployment('broken', 3));
+    await cluster.create('Service', testService('broken'));
+    await cluster.run(9 * MINUTE);
+    assert.equal(heard.length, 0);
+    await cluster.run(5 * MINUTE);
+    const titles = heard.map(({ title }) => title);
+    assert.deepEqual(titles, ['[office] Deployment default/broken has 0 of 3 pods ready']);
+    assert.match(heard[0]!.text, /Service default\/broken has nobody to answer/);
+    await cluster.change('Deployment', 'broken', (old) => ({
+      ...old,
+      spec: { ...old.spec!, replicas: 0 },
+    }));
+    await cluster.run(4 * MINUTE);
+    assert.deepEqual(
+      heard.slice(1).map(({ title, isOver }) => [title, isOver]),
+      [['[office] Over: Deployment default/broken has 0 of 3 pods ready', true]],
+    );
+  });
+
+  it('are none while versions change, machines are drained, and peers start again', async () => {
+    const { cluster, heard } = await watched(3, ['one', 'two', 'three']);
+    await cluster.create('Deployment', testDeployment('web', 4));
+    await cluster.create(
+      'Deployment',
+      testDeployment('single', 1, { strategy: { type: 'Recreate' } }),
+    );
+    await cluster.create('Service', testService('web'));
+    await cluster.create('Service', testService('single'));
+    await cluster.run(MINUTE);
+    for (const name of ['web', 'single']) {
+      await cluster.change('Deployment', name, (old) => ({
+        ...old,
+        spec: testDeployment(name, 3, { strategy: old.spec!.strategy! }, 'v2').spec!,
+      }));
+    }
+    await cluster.run(MINUTE);
+    cluster.setMember('two', 'dead');
+    await cluster.run(30 * SECOND);
+    cluster.setMember('two', 'alive');
+    await cluster.run(2 * MINUTE);
+    await cluster.change('Node', 'three', (old) => ({ ...old, spec: { unschedulable: true } }));
+    await cluster.run(MINUTE);
+    // Somebody works on it, and turns it off.
+    cluster.setMember('three', 'dead');
+    await cluster.run(10 * MINUTE);
+    const revision = cluster.memory.view.revision();
+    await cluster.run(10 * MINUTE);
+    assert.equal(
+      cluster.memory.view.revision(),
+      revision,
+      'the log grows although nothing happens',
+    );
+    assert.deepEqual(
+      heard.map(({ title }) => title),
+      [],
+    );
+  });
+
+  it('quote the last lines of what crashes, without what would move a terminal', async () => {
+    const { cluster, heard } = await watched(5, ['one', 'two']);
+    const nowMs = cluster.eye().simulated.clock.wallMs();
+    const [startedAt, finishedAt] = [timestamp(nowMs - 5 * SECOND), timestamp(nowMs)];
+    const ended = { exitCode: 3, startedAt, finishedAt };
+    const main = { name: 'main', image: '', imageID: '', ready: false, restartCount: 3 };
+    await cluster.create('Pod', {
+      metadata: { name: 'shop', namespace: 'default', uid: 'shop' },
+      spec: { nodeName: 'one', containers: [{ name: 'main' }] },
+      status: {
+        phase: 'Running',
+        containerStatuses: [{ ...main, lastState: { terminated: ended } }],
+      },
+    });
+    await cluster.until('it is told', () => heard.length > 0, 2 * MINUTE);
+    assert.equal(heard[0]!.title, '[office] Pod default/shop crashes again and again on one');
+    assert.match(
+      heard[0]!.text,
+      /ended with code 3.*\nIts last lines:\n> first\n> no {2}database\n/,
+    );
+  });
+
+  it('tell of a lost machine however many pods are broken', async () => {
+    const { cluster, timesTold } = await watched(7, ['one', 'two', 'three']);
+    await cluster.run(MINUTE);
+    const broken = { rule: 'crashing', severity: 'warning', kind: 'Pod', namespace: 'test' };
+    cluster.memory.apply({
+      compare: [],
+      success: Array.from({ length: FIRING_LIMIT }, (_, at) => {
+        const alert = { ...broken, name: `p${at}`, title: 'broken', sinceMs: 0, firedAtMs: 0 };
+        const key = firingKey(`pod.test.p${at}`);
+        return { type: 'put', key, value: JSON.stringify(alert) } as const;
+      }),
+    });
+    cluster.setMember('three', 'dead');
+    await cluster.until('it is told', () => timesTold('Machine three is lost') > 0, 5 * MINUTE);
+  });
+
+  it('are told although the receiver refuses another one', async () => {
+    const { cluster, world, timesTold } = await watched(8, ['one', 'two']);
+    const finding = { severity: 'fault', peers: ['one'] } as const;
+    world.found = {
+      findings: [
+        { ...finding, check: 'engine', sentence: 'this is refused' },
+        { ...finding, check: 'webhooks', sentence: 'webhook a fails' },
+      ],
+      absent: [],
+    };
+    await cluster.until('the other is told', () => timesTold('Webhook a') > 0, 15 * MINUTE);
+  });
+
+  it('do not ask again and again for what the log refuses', async () => {
+    const isTidying = ({ success }: Transaction): boolean =>
+      success.some((one) => one.type === 'delete' && one.key.startsWith(silencesPrefix));
+    let refusals = 0;
+    const { cluster } = await watched(6, ['one'], undefined, (store) => ({
+      ...store,
+      transact: async (transaction, options) =>
+        isTidying(transaction) && ++refusals < 100
+          ? failed(new SkeinError('unavailable', 'the disk is full'))
+          : store.transact(transaction, options),
+    }));
+    const over = { why: 'known', by: 'anna', setAtMs: 0, untilMs: 1 };
+    cluster.memory.apply({
+      compare: [],
+      success: [{ type: 'put', key: silenceKey('over'), value: JSON.stringify(over) }],
+    });
+    await cluster.run(5 * MINUTE);
+    assert.ok(refusals > 0 && refusals < 20, `asked ${refusals} times`);
+  });
+
+  it('wait for a receiver that is away, which its status says, and tell it only what still holds', async () => {
+    const { cluster, heard, world } = await watched(4, ['one', 'two']);
+    const reached = () =>
+      cluster.eye().objects.view.get('AlertReceiver', '', 'phone')?.status?.conditions?.[0];
+    const finding = {
+      check: 'webhooks',
+      severity: 'fault',
+      peers: ['one'],
+      about: 'webhook a',
+      sentence: 'webhook a fails',
+      remedy: 'mend its server',
+    } as const;
+    world.isAway = true;
+    world.found = {
+      findings: [finding, { ...finding, about: 'b', sentence: 'b fails' }],
+      absent: [],
+    };
+    await cluster.until('it is missed', () => reached()?.status === 'False', 15 * MINUTE);
+    assert.equal(reached()?.message, 'nobody there');
+    world.found = { findings: [finding], absent: [] };
+    await cluster.run(15 * MINUTE);
+    world.isAway = false;
+    await cluster.until('it is reached', () => reached()?.status === 'True', 15 * MINUTE);
+    assert.deepEqual(
+      heard.map(({ title }) => title),
+      ['[office] Webhook a fails'],
+    );
+  });
+});

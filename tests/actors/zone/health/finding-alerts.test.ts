@@ -1,0 +1,68 @@
+// What the doctor finds becomes an alert when it lasts, and ends when it was missed twice.
+
+import assert from 'node:assert/strict';
+import type { Alert } from '../../../../actors/zone/health/alert.ts';
+import { firingPrefix } from '../../../../actors/zone/health/alert.ts';
+import {
+  findingWrites,
+  nextExaminationMs,
+  seenAfter,
+  seenBefore,
+} from '../../../../actors/zone/health/finding-alerts.ts';
+import type { Finding } from '../../../../actors/zone/health/finding-alerts.ts';
+
+const MINUTE = 60_000;
+
+const engine = (name: string): Finding => ({
+  check: 'engine',
+  severity: 'fault',
+  peers: [name],
+  sentence: `the container engine of ${name} does not answer`,
+});
+
+/** One holder after another looks at findings, and the log keeps what they write. */
+function log() {
+  const firing = new Map<string, Alert>();
+  let seen = seenBefore(firing);
+  return {
+    newHolder: () => void (seen = seenBefore(firing)),
+    look: (nowMs: number, findings: readonly Finding[], absent: readonly string[] = []) => {
+      seen = seenAfter(seen, { findings, absent }, firing, nowMs);
+      for (const one of findingWrites(seen, firing, nowMs)) {
+        const id = one.type === 'range' ? '' : one.key.slice(firingPrefix.length);
+        if (one.type === 'put') firing.set(id, JSON.parse(one.value) as Alert);
+        else firing.delete(id);
+      }
+      return [...firing.values()].map(({ title, severity }) => `${severity}: ${title}`);
+    },
+    nextMs: (nowMs: number) => nextExaminationMs(seen, nowMs, 60 * MINUTE),
+  };
+}
+
+describe('findings of the doctor', () => {
+  it('become alerts once they have lasted, whoever looks', () => {
+    const { look, nextMs, newHolder } = log();
+    const told = 'warning: The container engine of a does not answer';
+    assert.deepEqual(look(0, [engine('a')]), []);
+    assert.equal(nextMs(0), 5 * MINUTE);
+    assert.deepEqual(look(5 * MINUTE, [engine('a')]), [told]);
+    newHolder();
+    assert.deepEqual(look(6 * MINUTE, []), [told]);
+    assert.deepEqual(look(11 * MINUTE, []), []);
+  });
+
+  it('go on while their machine does not answer', () => {
+    const { look } = log();
+    look(0, [engine('a')]);
+    look(5 * MINUTE, [engine('a')]);
+    for (let at = 10; at < 60; at += 5) assert.equal(look(at * MINUTE, [], ['a']).length, 1);
+  });
+
+  it('are none where they are only notes, and one for a check of the same machine', () => {
+    const { look } = log();
+    const both = [engine('a'), { ...engine('a'), sentence: 'its socket is gone' }];
+    const all = [...both, { ...engine('b'), severity: 'note' } as const];
+    look(0, all);
+    assert.equal(look(5 * MINUTE, all).length, 1);
+  });
+});

@@ -1,0 +1,142 @@
+// Who is told what: together, once, again after hours, worse at once, and that it is over.
+
+import assert from 'node:assert/strict';
+import type { Alert } from '../../../../actors/zone/health/alert.ts';
+import { idOf } from '../../../../actors/zone/health/alert.ts';
+import {
+  newsOf,
+  toldAfter,
+  topicsOf,
+} from '../../../../actors/zone/health/pending-notifications.ts';
+import type { Told } from '../../../../actors/zone/health/pending-notifications.ts';
+
+const SECOND = 1_000;
+const HOUR = 3_600 * SECOND;
+
+const alert = (name: string, given: Partial<Alert> = {}): Alert => ({
+  rule: 'crashing',
+  severity: 'warning',
+  kind: 'Deployment',
+  namespace: 'shop',
+  name,
+  title: `${name} crashes`,
+  sinceMs: 0,
+  firedAtMs: 0,
+  ...given,
+});
+
+const lost = alert('p3', {
+  rule: 'machine-lost',
+  kind: 'Node',
+  namespace: '',
+  machines: ['p3'],
+  sinceMs: 100 * SECOND,
+});
+
+/** A receiver, alerts that come and go, and what it hears at each moment. */
+function ear(severity: Alert['severity'] = 'warning') {
+  const firing = new Map<string, Alert>();
+  const told = new Map<string, Told>();
+  return {
+    fires: (one: Alert) => void firing.set(idOf(one), one),
+    ends: (one: Alert) => void firing.delete(idOf(one)),
+    at: (nowMs: number, isSilenced: () => boolean = () => false): readonly string[] => {
+      const aloneMs = new Map([...firing].map(([id, { firedAtMs }]) => [id, firedAtMs]));
+      const standing = { firing, told, isSilenced, aloneMs };
+      const { news } = newsOf(standing, [{ name: 'phone', severity }], nowMs);
+      for (const one of news) {
+        for (const [id, record] of toldAfter(one, told, new Set(['phone']), nowMs)) {
+          if (record === undefined) told.delete(id);
+          else told.set(id, record);
+        }
+      }
+      return news.map(({ firing: fresh, over }) =>
+        [
+          ...fresh.map(({ alert: { name }, followers }) =>
+            [name, ...followers.map((one) => one.name)].join('<'),
+          ),
+          ...over.map(({ alert: { name } }) => `-${name}`),
+        ].join(' '),
+      );
+    },
+  };
+}
+
+describe('the news for a receiver', () => {
+  it('are told together with others of their kind, once, and again after four hours', () => {
+    const { fires, ends, at } = ear();
+    fires(alert('web'));
+    fires(alert('api', { firedAtMs: 20 * SECOND }));
+    fires(alert('db', { namespace: 'bank' }));
+    assert.deepEqual(at(29 * SECOND), []);
+    assert.deepEqual(at(30 * SECOND), ['web api', 'db']);
+    assert.deepEqual(at(3 * HOUR), []);
+    ends(alert('api'));
+    assert.deepEqual(at(3 * HOUR), ['-api']);
+    assert.deepEqual(at(4 * HOUR + 30 * SECOND), ['web', 'db']);
+    ends(alert('web'));
+    ends(alert('db', { namespace: 'bank' }));
+    assert.deepEqual(at(5 * HOUR), ['-web', '-db']);
+    assert.deepEqual(at(9 * HOUR), []);
+  });
+
+  it('leave out what is silent, too mild, or over before it was told', () => {
+    const { fires, ends, at } = ear('critical');
+    fires(alert('web'));
+    assert.deepEqual(at(HOUR), []);
+    fires(alert('web', { severity: 'critical' }));
+    assert.deepEqual(
+      at(HOUR, () => true),
+      [],
+    );
+    assert.deepEqual(at(HOUR), ['web']);
+    fires(alert('api', { severity: 'critical', firedAtMs: HOUR }));
+    ends(alert('api'));
+    assert.deepEqual(at(2 * HOUR), []);
+  });
+
+  it('are told at once when something gets worse', () => {
+    const { fires, at } = ear();
+    fires(alert('web'));
+    assert.deepEqual(at(HOUR), ['web']);
+    fires(alert('web', { severity: 'critical' }));
+    assert.deepEqual(at(HOUR + SECOND), ['web']);
+    assert.deepEqual(at(HOUR + 2 * SECOND), []);
+  });
+
+  it('are told when something else is wrong with the same thing', () => {
+    const { fires, ends, at } = ear();
+    fires({ ...lost, rule: 'machine-short' });
+    assert.deepEqual(at(HOUR), ['p3']);
+    fires(lost);
+    assert.deepEqual(at(HOUR + SECOND), ['p3']);
+    assert.deepEqual(at(HOUR + 2 * SECOND), []);
+    ends(lost);
+    assert.deepEqual(at(2 * HOUR), ['-p3']);
+  });
+
+  it('of a lost machine have what follows from it, and nothing else', () => {
+    const { fires, ends, at } = ear();
+    fires(lost);
+    fires(alert('db', { rule: 'no-room', sinceMs: 110 * SECOND }));
+    fires(alert('old', { rule: 'no-room', sinceMs: 0 }));
+    fires(alert('web'));
+    assert.deepEqual(at(HOUR), ['p3<db', 'old', 'web']);
+    ends(lost);
+    assert.deepEqual(at(HOUR + SECOND), ['db', '-p3']);
+  });
+
+  it('follow a chain of reasons to its end, and break a circle', () => {
+    const chain = [
+      alert('a', { because: ['deployment.shop.b'] }),
+      alert('b', { because: ['deployment.shop.c'] }),
+      alert('c'),
+    ];
+    const mapOf = (all: readonly Alert[]) => new Map(all.map((one) => [idOf(one), one]));
+    const names = (all: readonly Alert[]) =>
+      topicsOf({ firing: mapOf(all), isSilenced: () => false }).map(({ alert: { name } }) => name);
+    assert.deepEqual(names(chain), ['c']);
+    const circle = [...chain.slice(0, 2), alert('c', { because: ['deployment.shop.a'] })];
+    assert.deepEqual(names(circle), ['a']);
+  });
+});

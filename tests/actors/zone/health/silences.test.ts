@@ -1,0 +1,48 @@
+// Which alerts a silence means, and that a machine without pods is silent by itself.
+
+import assert from 'node:assert/strict';
+import { silencedBy } from '../../../../actors/zone/health/silences.ts';
+import type { Silence } from '../../../../actors/zone/health/silences.ts';
+
+const lost = {
+  rule: 'machine-lost',
+  severity: 'warning',
+  kind: 'Node',
+  namespace: '',
+  name: 'p3',
+  machines: ['p3'],
+  title: '',
+} as const;
+const crash = { ...lost, rule: 'crashing', kind: 'Deployment', namespace: 'shop', name: 'web' };
+
+const silence = (given: Partial<Silence>): Silence => ({
+  why: 'known',
+  by: 'anna',
+  setAtMs: 0,
+  untilMs: 1_000,
+  ...given,
+});
+
+describe('a silence', () => {
+  const none = new Set<string>();
+  const isSilent = (given: Partial<Silence>, of: typeof lost | typeof crash, nowMs = 0): boolean =>
+    silencedBy(of, [silence(given)], none, nowMs) !== undefined;
+
+  it('means a rule, a thing or machine, or what has certain labels, until its end', () => {
+    assert.equal(isSilent({ rule: 'machine-lost' }, lost), true);
+    assert.equal(isSilent({ rule: 'machine-lost' }, crash), false);
+    assert.equal(isSilent({ name: 'p3' }, crash), true);
+    assert.equal(isSilent({ name: 'p4' }, crash), false);
+    assert.equal(isSilent({ selector: 'namespace=shop' }, crash), true);
+    assert.equal(isSilent({ selector: 'namespace=shop' }, lost), false);
+    assert.equal(isSilent({}, lost, 999), true);
+    assert.equal(isSilent({}, lost, 1_000), false);
+  });
+
+  it('is not needed for a machine that takes no pods, and does not reach its workloads', () => {
+    const withdrawn = new Set(['p3']);
+    assert.match(silencedBy(lost, [], withdrawn, 0) ?? '', /^p3 takes no pods/);
+    assert.equal(silencedBy(crash, [], withdrawn, 0), undefined);
+    assert.equal(silencedBy({ ...lost, machines: ['p3', 'p4'] }, [], withdrawn, 0), undefined);
+  });
+});

@@ -1,0 +1,46 @@
+// Which certificates an authority is asked for.
+
+import assert from 'node:assert/strict';
+import { acmeWishes } from '../../../../../actors/zone/ingress/acme/certificate-requests.ts';
+import { httpRoutes } from '../../../../../actors/objects/ingress/route-table.ts';
+import type { KindAndObject } from '../../../../../actors/objects/objects.ts';
+import { createAuthority } from '../../../api/certificates.ts';
+import { viewOf } from '../../../objects/view-of.ts';
+
+const ours: KindAndObject = {
+  kind: 'IngressClass',
+  object: {
+    metadata: {
+      name: 'skein',
+      annotations: { 'acme.skein.dev/server': 'letsencrypt', 'acme.skein.dev/terms': 'agreed' },
+    },
+    spec: { controller: 'skein.dev/ingress' },
+  },
+};
+
+const ingress = (name: string): KindAndObject => ({
+  kind: 'Ingress',
+  object: {
+    metadata: { name, namespace: 'default' },
+    spec: { tls: [{ hosts: [`${name}.org`], secretName: 'shared' }] },
+  },
+});
+
+describe('the certificates that an authority is asked for', () => {
+  it('have the hosts of all Ingresses that share a Secret, and are not asked for again', async () => {
+    const wished = (...more: readonly KindAndObject[]) => {
+      const view = viewOf([ours, ingress('a'), ingress('b'), ...more]);
+      return acmeWishes(view, Date.now(), httpRoutes(view));
+    };
+    assert.deepEqual(
+      wished().map(({ secret, hosts }) => [secret, hosts]),
+      [['shared', ['a.org', 'b.org']]],
+    );
+    const { certificate } = await (
+      await createAuthority()
+    ).issue('CN=a.org', 'server', ['a.org', 'b.org']);
+    const metadata = { name: 'shared', namespace: 'default', labels: { 'skein.dev/acme': 'true' } };
+    const data = { 'tls.crt': Buffer.from(certificate).toString('base64') };
+    assert.deepEqual(wished({ kind: 'Secret', object: { metadata, data } }), []);
+  });
+});

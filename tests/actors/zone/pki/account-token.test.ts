@@ -1,0 +1,82 @@
+// Tokens of accounts by either key of the cluster: what other programs check, and what older peers do.
+
+import assert from 'node:assert/strict';
+import { accountClaims } from '../../../../actors/objects/pki/account-claims.ts';
+import type { AccountAlgorithm } from '../../../../actors/objects/pki/account-claims.ts';
+import { issueAccountToken, readAccountToken } from '../../../../actors/zone/pki/account-token.ts';
+import {
+  createApiAuthority,
+  pointOf,
+  signEs256,
+  verifyEs256,
+} from '../../../../actors/zone/pki/x509-authority.ts';
+import type { KeyedCertificate } from '../../../../actors/zone/pki/x509-authority.ts';
+import { generateSigningKey, signEd25519, verifyEd25519 } from '../../../../mesh/index.ts';
+
+const NOW_MS = Date.UTC(2026, 0, 1);
+
+const claims = accountClaims({
+  namespace: 'default',
+  account: { name: 'robot', uid: 'u' },
+  audiences: [],
+  nowSeconds: NOW_MS / 1_000,
+  seconds: 600,
+  id: 'one',
+  bound: {},
+});
+
+describe('a token of an account', () => {
+  const key = generateSigningKey();
+  let api: KeyedCertificate;
+  before(async () => {
+    const period = { notBeforeMs: NOW_MS, notAfterMs: NOW_MS + 86_400_000 };
+    api = await createApiAuthority('test', period);
+  });
+
+  const issue = (algorithm?: AccountAlgorithm): string =>
+    issueAccountToken(
+      claims,
+      (bytes) => (algorithm === 'ES256' ? signEs256(api, bytes) : signEd25519(key.seed, bytes)),
+      algorithm,
+    );
+  const read = (token: string) =>
+    readAccountToken(
+      token,
+      (bytes, signature, algorithm) =>
+        algorithm === 'ES256'
+          ? verifyEs256(api.certificate, bytes, signature)
+          : verifyEd25519(key.publicKey, bytes, signature),
+      NOW_MS,
+    );
+
+  it('is good by either key, and by no other', () => {
+    for (const token of [issue(), issue('ES256')]) {
+      assert.deepEqual(read(token), claims);
+      const [header, body, signature] = token.split('.');
+      assert.equal(read(`${header}.${body}x.${signature}`), undefined);
+    }
+    const [[header], [, body, signature]] = [issue('ES256').split('.'), issue().split('.')];
+    assert.equal(read(`${header}.${body}.${signature}`), undefined);
+  });
+
+  it('has the header that the first release wrote, unless it is asked for the other key', () => {
+    const header = (token: string): unknown =>
+      JSON.parse(Buffer.from(token.split('.')[0]!, 'base64url').toString());
+    assert.deepEqual(header(issue()), { alg: 'EdDSA', kid: 'skein-1', typ: 'JWT' });
+    assert.deepEqual(header(issue('ES256')), { alg: 'ES256', kid: 'skein-2', typ: 'JWT' });
+  });
+
+  it('is checked by others with the point that the set of keys has', async () => {
+    const [header, body, signature] = issue('ES256').split('.');
+    const jwk = { kty: 'EC', crv: 'P-256', ...pointOf(api.certificate) };
+    const curve = { name: 'ECDSA', namedCurve: 'P-256' };
+    const imported = await crypto.subtle.importKey('jwk', jwk, curve, false, ['verify']);
+    const isSigned = await crypto.subtle.verify(
+      { name: 'ECDSA', hash: 'SHA-256' },
+      imported,
+      Buffer.from(signature!, 'base64url'),
+      Buffer.from(`${header}.${body}`),
+    );
+    assert.ok(isSigned);
+  });
+});

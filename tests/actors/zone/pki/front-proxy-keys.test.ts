@@ -1,0 +1,27 @@
+// The keys that peers show to API servers of users: of an authority of their own, and renewed in time.
+
+import assert from 'node:assert/strict';
+import { frontProxyKeys } from '../../../../actors/zone/pki/front-proxy/front-proxy-keys.ts';
+import { isFor, isSignedBy } from '../../../../actors/zone/pki/x509-authority.ts';
+
+const DAY_MS = 86_400_000;
+
+describe('the keys of the front proxy', () => {
+  const nowMs = Date.UTC(2026, 11, 1);
+  const plain = (data: Record<string, string>, field: string): string =>
+    Buffer.from(data[field]!, 'base64').toString();
+
+  it('hold for a year, and those of the authority stay', async () => {
+    const first = (await frontProxyKeys(undefined, nowMs))!;
+    const authority = plain(first, 'ca.crt');
+    assert.ok(isSignedBy(plain(first, 'tls.crt'), authority));
+    assert.ok(isFor(plain(first, 'tls.crt'), 'front-proxy-client'));
+    assert.equal(await frontProxyKeys({ data: first }, nowMs + 200 * DAY_MS), undefined);
+    const second = (await frontProxyKeys({ data: first }, nowMs + 300 * DAY_MS))!;
+    assert.equal(plain(second, 'ca.crt'), authority);
+    assert.notEqual(second['tls.crt'], first['tls.crt']);
+    assert.ok(isSignedBy(plain(second, 'tls.crt'), authority));
+    const last = (await frontProxyKeys({ data: second }, nowMs + 3_000 * DAY_MS))!;
+    assert.notEqual(plain(last, 'ca.crt'), authority);
+  });
+});

@@ -1,0 +1,62 @@
+import assert from 'node:assert/strict';
+import type { Behalf } from '../../../../actors/objects/store/write-origin.ts';
+import type {
+  ProposedRecord,
+  ProposedWrites,
+} from '../../../../actors/objects/store/proposed-writes.ts';
+import { admissionRules } from '../../../../actors/zone/pki/record-rules.ts';
+import { peerKey, tokenKey } from '../../../../actors/zone/pki/records.ts';
+
+const rules = admissionRules(
+  () => undefined,
+  ({ name }) => name === 'root',
+);
+
+const created = (key: string, value: object): ProposedRecord => ({
+  key,
+  before: undefined,
+  isPinned: true,
+  value: JSON.stringify(value),
+});
+
+const refusalOf = (behalf: Behalf, ...records: ProposedRecord[]): string | undefined => {
+  const among = { behalf, records } as Partial<ProposedWrites> as ProposedWrites;
+  const reasons = records.map((record) =>
+    rules.find(({ prefix }) => record.key.startsWith(prefix))!.refuse(record, among),
+  );
+  return reasons.find((why) => why !== undefined);
+};
+
+describe('the leader', () => {
+  it('lets only those who may do everything make tokens that let administrators in', () => {
+    const by = (name: string): Behalf => ({
+      type: 'user',
+      user: { name, groups: [] },
+      deed: {
+        verb: 'create',
+        group: 'skein.dev',
+        resource: 'jointokens',
+        subresource: '',
+        namespace: '',
+        name: '',
+      },
+    });
+    const token = (rights?: string) => created(tokenKey('t'), { rights });
+    assert.equal(refusalOf(by('ada'), token('node')), undefined);
+    assert.match(refusalOf(by('ada'), token('administrator'))!, /may do everything/);
+    assert.match(refusalOf(by('ada'), token())!, /may do everything/, 'as the first release made');
+    assert.equal(refusalOf(by('root'), token('administrator')), undefined);
+  });
+
+  it('lets nobody in with more rights than the token says', () => {
+    const admitted = (rights: string, promised: string) =>
+      refusalOf(
+        { type: 'authority' },
+        created(tokenKey('t'), { rights: promised }),
+        created(peerKey('p'), { peer: 'p', token: 't', rights }),
+      );
+    assert.equal(admitted('node', 'node'), undefined);
+    assert.equal(admitted('administrator', 'administrator'), undefined);
+    assert.match(admitted('administrator', 'node')!, /not for administrators/);
+  });
+});

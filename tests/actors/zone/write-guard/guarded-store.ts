@@ -1,0 +1,43 @@
+// The judge of a leader before a store in memory: so every test of a room shows that what the room writes is let through.
+
+import type { DutyDefinition } from '../../../../actors/zone/duties/duty.ts';
+import { createAuthorization } from '../../../../actors/api/authorization/authorizer.ts';
+import { createObjects } from '../../../../actors/objects/store/object-store.ts';
+import { createPeerJudge } from '../../../../actors/peer/write-guard.ts';
+import type { ProposalJudge, Store } from '../../../../consensus/index.ts';
+import { createRingLogger, failed } from '../../../../runtime/index.ts';
+import type { Clock } from '../../../../runtime/index.ts';
+
+/** As a peer makes it, for a zone without admission where each peer is named by its id. */
+export function judgeOf(
+  store: Store,
+  clock: Clock,
+  duties: readonly DutyDefinition[] = [],
+): ProposalJudge {
+  const objects = createObjects(store);
+  return createPeerJudge({
+    store,
+    objects,
+    authorization: createAuthorization(objects.view),
+    duties,
+    saidName: (peer) => peer,
+    clock,
+    log: createRingLogger(clock, 10),
+  });
+}
+
+/** The store as `peer` has it: the leader, which is another peer, judges what it writes. */
+export const judgedStore = (
+  store: Store,
+  peer: string,
+  judge: ProposalJudge,
+  isJudged: (onBehalfOf: string | undefined) => boolean = () => true,
+): Store => ({
+  ...store,
+  transact: async (transaction, options = {}) => {
+    const { onBehalfOf } = options;
+    const proposal = { peer, isOwn: false, onBehalfOf, transaction };
+    const refusal = isJudged(onBehalfOf) ? judge(proposal) : undefined;
+    return refusal === undefined ? store.transact(transaction, options) : failed(refusal);
+  },
+});

@@ -1,0 +1,52 @@
+// What the dashboard asks of the API when somebody does something to a workload.
+
+import { deepEqual, equal } from 'node:assert/strict';
+import {
+  canRoll,
+  canScale,
+  deleteDeed,
+  needOf,
+  scaleDeed,
+  undoDeed,
+} from '../../../cli/dashboard/actions.ts';
+import { workloadsOf } from '../../../cli/dashboard/workloads.ts';
+
+const workloadOf = (kind: string, namespace = 'shop') =>
+  workloadsOf(
+    { pods: [], controllers: { [kind]: [{ metadata: { name: 'web', namespace } }] } },
+    0,
+  )[0]!;
+
+describe('the deeds of the dashboard', () => {
+  it('are requests with the right that they need and the line that does the same', () => {
+    const web = workloadOf('Deployment');
+    const scaled = scaleDeed(web, 3);
+    equal(scaled.path, '/apis/apps/v1/namespaces/shop/deployments/web/scale');
+    equal(scaled.command, 'skein scale deploy/web -n shop --replicas 3');
+    deepEqual(needOf(web, 'patch', 'scale'), {
+      verb: 'patch',
+      group: 'apps',
+      resource: 'deployments',
+      subresource: 'scale',
+      namespace: 'shop',
+      name: 'web',
+    });
+    const pod = workloadOf('Pod', 'default');
+    equal(deleteDeed(pod).command, 'skein delete pod/web');
+    equal(needOf(pod, 'delete').group, '');
+    equal(undoDeed(web, 4, {}).command, 'skein rollout undo deploy/web -n shop --to-revision 4');
+  });
+
+  it('are offered only where the kind has them', () => {
+    const offered = ['Deployment', 'StatefulSet', 'DaemonSet', 'Job'].map((kind) => {
+      const workload = workloadOf(kind);
+      return [canScale(workload), canRoll(workload)];
+    });
+    deepEqual(offered, [
+      [true, true],
+      [true, true],
+      [false, true],
+      [false, false],
+    ]);
+  });
+});

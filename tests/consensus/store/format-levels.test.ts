@@ -1,0 +1,61 @@
+// The level of a zone: what is written before it rises, and after.
+
+import assert from 'node:assert/strict';
+
+import { encodeCommand } from '../../../consensus/store/command.ts';
+import {
+  FIRST_LEVEL,
+  levelOf,
+  LEVELS,
+  NEWEST_LEVEL,
+  raiseLevel,
+  speaks,
+} from '../../../consensus/store/format-levels.ts';
+import { copyOf, createDriver, put } from './commands.ts';
+
+/** The version of commands and of snapshots that the first release reads at most. */
+const FIRST_RELEASE = { command: 2, snapshot: 1 };
+
+describe('the level of a zone', () => {
+  it('is the first one until it is raised, and brings what is new then', () => {
+    const { machine, answer } = createDriver();
+    assert.equal(levelOf(machine.view), FIRST_LEVEL);
+    assert.equal(speaks(machine.view, 'es256-tokens'), false);
+    answer({ type: 'transaction', transaction: raiseLevel(machine.view, NEWEST_LEVEL) });
+    assert.equal(levelOf(machine.view), NEWEST_LEVEL);
+    assert.equal(speaks(machine.view, 'es256-tokens'), true);
+    assert.equal(levelOf(copyOf(machine).view), NEWEST_LEVEL);
+  });
+
+  it('is raised once by two who do it at the same time', () => {
+    const { machine, answer } = createDriver();
+    const raise = { type: 'transaction', transaction: raiseLevel(machine.view, 2) } as const;
+    answer(raise);
+    const second = answer(raise);
+    assert.ok(second.type === 'transaction' && !second.result.succeeded);
+  });
+
+  it('stands in each command and snapshot from the second level on, so that older programs refuse them', () => {
+    const transaction = { compare: [], success: [put('a')] };
+    const versionAt = (level: number): number =>
+      encodeCommand({ type: 'transaction', transaction }, undefined, level)[1]!;
+    assert.ok(versionAt(FIRST_LEVEL) <= FIRST_RELEASE.command);
+    assert.ok(versionAt(2) > FIRST_RELEASE.command);
+
+    const { machine, answer } = createDriver();
+    // A block's length, then an array of one row: its kind, and the version.
+    const versionIn = (): number => [...machine.snapshot()][0]![7]!;
+    assert.equal(versionIn(), FIRST_RELEASE.snapshot);
+    answer({ type: 'transaction', transaction: raiseLevel(machine.view, 2) });
+    assert.ok(versionIn() > FIRST_RELEASE.snapshot);
+  });
+
+  it('has a row for each number, with the commit that wrote it first', () => {
+    assert.deepEqual(
+      LEVELS.map(({ level }) => level),
+      LEVELS.map((_, index) => index + 1),
+    );
+    for (const { level, commit } of LEVELS)
+      assert.match(commit, /^[0-9a-f]{7,40}$/, `level ${level}`);
+  });
+});

@@ -1,0 +1,69 @@
+import { equal } from 'node:assert/strict';
+import { z } from 'zod';
+import { answerZone, askZone, talkOver } from '../../../mesh/index.ts';
+import { createSystemClock } from '../../../runtime/index.ts';
+import { createTiedZones } from './memory-federation.ts';
+
+const count = z.object({ copies: z.number() });
+
+describe('messages between zones', () => {
+  const clock = createSystemClock();
+  const ask = (answer: unknown) => {
+    const zones = createTiedZones(['office', 'paris']);
+    zones.of('paris').handle('offer', (from, header, stream) => {
+      equal(from, 'office');
+      equal((header as { pods: number }).pods, 3);
+      answerZone(stream, answer);
+    });
+    return askZone(zones.of('office'), clock, {
+      zone: 'paris',
+      service: 'offer',
+      ask: { pods: 3 },
+      answer: count,
+      withinMs: 5_000,
+    });
+  };
+
+  it('answers a question', async () => {
+    const answered = await ask({ copies: 2 });
+    equal(answered.ok && answered.value.copies, 2);
+  });
+
+  it('refuses an answer that does not fit', async () => {
+    const answered = await ask({ copies: 'two' });
+    equal(!answered.ok && answered.error.code, 'corrupt');
+  });
+
+  it('says which zone does not answer', async () => {
+    const zones = createTiedZones(['office', 'paris']);
+    zones.cut('office', 'paris');
+    const question = { service: 'offer', ask: {}, answer: count, withinMs: 5_000 } as const;
+    const cut = await askZone(zones.of('office'), clock, { ...question, zone: 'paris' });
+    equal(!cut.ok && cut.error.code, 'unavailable');
+    const unknown = await askZone(zones.of('office'), clock, { ...question, zone: 'rome' });
+    equal(!unknown.ok && unknown.error.code, 'not-found');
+  });
+
+  it('carries messages both ways, in order, until one side ends', async () => {
+    const zones = createTiedZones(['office', 'paris']);
+    zones.of('paris').handle('follow', (_from, _header, stream) => {
+      const talk = talkOver(stream);
+      const echo = async (): Promise<void> => {
+        for await (const { copies } of talk.hear(count)) await talk.say({ copies: copies * 2 });
+        talk.end();
+      };
+      void echo();
+    });
+    const opened = await zones.of('office').open('paris', 'follow', {});
+    if (!opened.ok) throw opened.error;
+    const talk = talkOver(opened.value);
+    const say = async (): Promise<void> => {
+      for (let copies = 1; copies <= 100; copies++) await talk.say({ copies });
+      talk.end();
+    };
+    void say();
+    let sum = 0;
+    for await (const { copies } of talk.hear(count)) sum += copies;
+    equal(sum, 10_100);
+  });
+});

@@ -1,0 +1,122 @@
+// The log's lane on a connection of its own, through the port of the mesh: what breaks, is refused or is forged there.
+
+import { deepEqual, equal, ok } from 'node:assert/strict';
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import type { Libp2pTransport } from '../../../mesh/libp2p/libp2p-transport.ts';
+import { parseHostPort } from '../../../mesh/libp2p/multiaddrs.ts';
+import { generateIdentity } from '../../../mesh/index.ts';
+import type { TransportHandlers } from '../../../mesh/index.ts';
+import { createRingLogger } from '../../../runtime/index.ts';
+import { frameOf } from '../dedicated/simulated-dedicated.ts';
+import { clock, createTestAuthority, createTestTransport } from './libp2p-peers.ts';
+import { turn, turnUntil } from './rogue.ts';
+import { watchPort } from './watched-port.ts';
+import type { WatchedPort } from './watched-port.ts';
+
+describe('the lane of the log', () => {
+  let dialler: Libp2pTransport;
+  let acceptor: Libp2pTransport;
+  let port: WatchedPort;
+  let sent: number;
+  let heard: number[];
+  let changes: string[];
+
+  const handlers = (frame: TransportHandlers['frame']): TransportHandlers => ({
+    frame,
+    datagram: () => undefined,
+    published: () => 'drop',
+    link: (_peer, change) => void changes.push(change),
+    stream: () => undefined,
+  });
+
+  /** Sends, and lets the other side hear it: a link without traffic needs no connection. */
+  const talkUntil = async (holds: () => boolean): Promise<void> => {
+    while (!holds()) {
+      if (dialler.send(acceptor.self, 'log', frameOf(sent))) sent += 1;
+      await turn();
+    }
+  };
+  const openLanes = (): number => port.lanes.filter((lane) => lane.isOpen()).length;
+  const bytesSaid = (): number =>
+    port.lanes.at(-1)!.said.reduce((sum, { length }) => sum + length, 0);
+
+  /** All that was sent is there, once and in order, over one link that was never lost. */
+  const allHeard = async (): Promise<void> => {
+    await turnUntil(() => heard.length >= sent);
+    deepEqual(
+      heard,
+      Array.from({ length: sent }, (_, number) => number),
+    );
+    deepEqual(changes, ['up', 'up']);
+  };
+
+  beforeEach(async () => {
+    const authority = createTestAuthority();
+    const log = createRingLogger(clock, 100);
+    [dialler, acceptor] = [1, 2].map(() =>
+      createTestTransport(authority, generateIdentity(), {}, log),
+    ) as [Libp2pTransport, Libp2pTransport];
+    [sent, heard, changes] = [0, [], []];
+    await acceptor.start(
+      handlers((_from, _lane, frame) => heard.push(Buffer.from(frame).readUInt32BE(1))),
+    );
+    await dialler.start(handlers(() => undefined));
+    port = await watchPort(acceptor.addresses()[0]!);
+    dialler.connect(acceptor.self, [port.address]);
+    await turnUntil(() => dialler.isLinked(acceptor.self) && acceptor.isLinked(dialler.self));
+  });
+  afterEach(async () => {
+    await Promise.all([dialler.stop(), acceptor.stop()]);
+    await port.stop();
+  });
+
+  it('gets a connection of its own once it is busy, which carries nothing that can be read', async () => {
+    await talkUntil(() => openLanes() === 1 && bytesSaid() > 20_000);
+    await allHeard();
+    const frame = Buffer.from(frameOf(sent - 1));
+    equal(Buffer.concat(port.lanes[0]!.said).includes(frame), false);
+  });
+
+  it('goes on over the link when the connection breaks in the middle of a frame', async () => {
+    await talkUntil(() => openLanes() === 1 && bytesSaid() > 5_000);
+    port.lanes[0]!.cutAfter(1_003);
+    await talkUntil(() => openLanes() === 0);
+    const before = sent;
+    await talkUntil(() => sent > before + 200);
+    await allHeard();
+  });
+
+  it('goes on over the link when a firewall lets no second connection pass', async () => {
+    port.refuse();
+    await talkUntil(() => port.refused() > 0);
+    const before = sent;
+    await talkUntil(() => sent > before + 200);
+    await allHeard();
+  });
+
+  it('hears nothing that was changed on the way', async () => {
+    await talkUntil(() => openLanes() === 1 && bytesSaid() > 5_000);
+    port.lanes[0]!.corrupt();
+    await talkUntil(() => openLanes() === 0);
+    await allHeard();
+  });
+
+  it('hears nothing twice when somebody repeats a connection', async () => {
+    await talkUntil(() => openLanes() === 1 && bytesSaid() > 5_000);
+    const at = parseHostPort(acceptor.addresses()[0]!);
+    const again = connect(at);
+    again.resume();
+    again.write(Buffer.concat(port.lanes[0]!.said));
+    again.on('error', () => undefined);
+    await once(again, 'close');
+    ok(port.lanes[0]!.isOpen(), 'the true connection was ended');
+    await allHeard();
+  });
+
+  it('ends with its link', async () => {
+    await talkUntil(() => openLanes() === 1);
+    acceptor.disconnect(dialler.self);
+    await turnUntil(() => !port.lanes[0]!.isOpen());
+  });
+});
