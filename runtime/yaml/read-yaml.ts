@@ -18,10 +18,6 @@ import {
 } from './yaml-events.ts';
 import type { ParsedYaml } from './yaml-events.ts';
 
-// In the bundle, each use of an import calls a getter, which is slow in the inner loop.
-const { ALIAS, DOCUMENT, MAPPING, POP, SCALAR, SEQUENCE } = EVENT_ID;
-const { LITERAL_BLOCK, PLAIN } = SCALAR_STYLE;
-
 /** The most values and characters that aliases may add, so that a small text cannot become a very large one. */
 const ALIASED_LIMIT = 4 * 1024 * 1024;
 
@@ -67,10 +63,10 @@ function targetsOf({ events, text }: ParsedYaml): ReadonlyMap<number, number> {
   const anchors = new Map<string, number>();
   const targets = new Map<number, number>();
   events.forEach((event, index) => {
-    if (event.type === DOCUMENT) anchors.clear();
+    if (event.type === EVENT_ID.DOCUMENT) anchors.clear();
     if (!('anchorStart' in event) || event.anchorStart < 0) return;
     const name = text.slice(event.anchorStart, event.anchorEnd);
-    if (event.type !== ALIAS) anchors.set(name, index);
+    if (event.type !== EVENT_ID.ALIAS) anchors.set(name, index);
     else if (anchors.has(name)) targets.set(index, anchors.get(name)!);
     else throw invalidYaml(`the alias *${name} means nothing`);
   });
@@ -102,10 +98,10 @@ function scalarOf(text: string, tag: string | undefined, isPlain: boolean): Scal
 
 function isMergeKey({ events, text, at }: Reading): boolean {
   const key = events[at]!;
-  if (key.type !== SCALAR || key.valueEnd - key.valueStart !== 2) return false;
+  if (key.type !== EVENT_ID.SCALAR || key.valueEnd - key.valueStart !== 2) return false;
   if (!text.startsWith('<<', key.valueStart)) return false;
   const tag = tagOf(text, key);
-  return tag === 'merge' || (tag === undefined && key.style === PLAIN);
+  return tag === 'merge' || (tag === undefined && key.style === SCALAR_STYLE.PLAIN);
 }
 
 /** Counts what the expansion of aliases adds. */
@@ -152,7 +148,7 @@ function expand<T>(reading: Reading, read: () => T): T {
 function eachItem(reading: Reading, read: () => void): void {
   nested(reading, () => {
     reading.at++;
-    while (reading.events[reading.at]!.type !== POP) read();
+    while (reading.events[reading.at]!.type !== EVENT_ID.POP) read();
     reading.at++;
   });
 }
@@ -160,18 +156,18 @@ function eachItem(reading: Reading, read: () => void): void {
 /** The entries of the map, or of the alias of a map, that `<<` names. */
 function mergedFields(reading: Reading): Fields {
   const { type } = reading.events[reading.at]!;
-  if (type === ALIAS) return expand(reading, () => mergedFields(reading));
-  if (type !== MAPPING) throw invalidYaml('<< takes a map, or a list of maps');
+  if (type === EVENT_ID.ALIAS) return expand(reading, () => mergedFields(reading));
+  if (type !== EVENT_ID.MAPPING) throw invalidYaml('<< takes a map, or a list of maps');
   countValue(reading);
   return fieldsOf(reading);
 }
 
 /** Where a value begins in the text; negative if it is empty. */
 function offsetOf(event: Event): number {
-  if (event.type === ALIAS) return event.anchorStart;
-  if (event.type !== SCALAR) return 'start' in event ? event.start : -1;
+  if (event.type === EVENT_ID.ALIAS) return event.anchorStart;
+  if (event.type !== EVENT_ID.SCALAR) return 'start' in event ? event.start : -1;
   // The header of a block scalar is on the line before its text.
-  return event.valueStart - (event.style >= LITERAL_BLOCK ? 1 : 0);
+  return event.valueStart - (event.style >= SCALAR_STYLE.LITERAL_BLOCK ? 1 : 0);
 }
 
 /** A repeated key replaces the earlier one, even if that was merged. */
@@ -218,7 +214,7 @@ function fieldsOf(reading: Reading): Fields {
 function merge(reading: Reading, fields: Fields): void {
   const maps: Fields[] = [];
   const take = (): void => void maps.push(mergedFields(reading));
-  if (reading.events[++reading.at]!.type === SEQUENCE) eachItem(reading, take);
+  if (reading.events[++reading.at]!.type === EVENT_ID.SEQUENCE) eachItem(reading, take);
   else take();
   for (const { keys, values } of maps.toReversed()) {
     for (const [key, offset] of keys) {
@@ -230,9 +226,9 @@ function merge(reading: Reading, fields: Fields): void {
 
 function valueOf(reading: Reading): unknown {
   const event = reading.events[reading.at]!;
-  if (event.type === ALIAS) return expand(reading, () => valueOf(reading));
-  if (event.type === MAPPING) return fieldsOf(reading).values;
-  if (event.type !== SCALAR) {
+  if (event.type === EVENT_ID.ALIAS) return expand(reading, () => valueOf(reading));
+  if (event.type === EVENT_ID.MAPPING) return fieldsOf(reading).values;
+  if (event.type !== EVENT_ID.SCALAR) {
     const items: unknown[] = [];
     eachItem(reading, () => {
       countValue(reading);
@@ -243,7 +239,7 @@ function valueOf(reading: Reading): unknown {
   reading.at++;
   countAliased(reading, event.valueEnd - event.valueStart + event.tagEnd - event.tagStart);
   const text = getScalarValue(reading.text, event);
-  const value = scalarOf(text, tagOf(reading.text, event), event.style === PLAIN);
+  const value = scalarOf(text, tagOf(reading.text, event), event.style === SCALAR_STYLE.PLAIN);
   if (typeof value !== 'number' || Number.isFinite(value)) return value;
   throw invalidYaml(`${text} is a number that JSON does not know`);
 }
