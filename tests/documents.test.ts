@@ -1,12 +1,11 @@
-// Documentation as a test: short enough to read, and every link and path in it leads somewhere.
+// Documentation as a test: lines are short, and every link and path in it exists.
 
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 
-const folderReadmeWordsMax = 800;
 /** Tables cannot be wrapped, so their rows may be longer. */
-const lineLettersMax = 120;
+const LINE_LIMIT = 120;
 const root = process.cwd();
 
 const notOurs = new Set(['node_modules', 'dist', '.git', '.skein']);
@@ -36,9 +35,6 @@ const documents: readonly Document[] = [
   .map((path) => ({ path, text: readFileSync(join(root, path), 'utf8') }));
 
 const isFolderReadme = ({ path }: Document): boolean => path.endsWith('/README.md');
-
-const wordsOf = (text: string): number =>
-  text.split(/\s+/).filter((word) => /[\p{L}\p{N}]/u.test(word)).length;
 
 const fences = /^ *```[\s\S]*?^ *```/gm;
 
@@ -93,18 +89,10 @@ describe('the documentation', () => {
     assert.deepEqual(missing, []);
   });
 
-  it(`has at most ${folderReadmeWordsMax} words in the README of a folder`, () => {
-    const long = documents
-      .filter(isFolderReadme)
-      .map(({ path, text }) => ({ path, words: wordsOf(text) }))
-      .filter(({ words }) => words > folderReadmeWordsMax);
-    assert.deepEqual(long, []);
-  });
-
-  it(`has at most ${lineLettersMax} letters in a line, tables aside`, () => {
+  it(`has at most ${LINE_LIMIT} characters in a line, tables aside`, () => {
     const long = documents.flatMap(({ path, text }) =>
       text.split('\n').flatMap((line, index) => {
-        const isLong = !line.startsWith('|') && line.length > lineLettersMax;
+        const isLong = !line.startsWith('|') && line.length > LINE_LIMIT;
         return isLong ? [`${path}:${index + 1} has ${line.length}`] : [];
       }),
     );

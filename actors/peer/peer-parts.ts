@@ -3,23 +3,22 @@
 import type { Store, ZoneLog } from '../../consensus/index.ts';
 import type { Mesh, Ties } from '../../mesh/index.ts';
 import type { ActorSystem, Result } from '../../runtime/index.ts';
+import type { NodeDevices } from '../node/containers/devices/node-devices.ts';
 import type { ContainerDriver } from '../node/containers/driver/container-driver.ts';
 import type { KeptNode, NodePlace } from '../node/containers/node-status/node-registration.ts';
 import type { createPodStreams } from '../node/containers/streams/mesh-pod-streams.ts';
-import type { SharedImages } from '../node/images/open-images.ts';
-import type { NodeDevices } from '../node/containers/devices/node-devices.ts';
 import type { NodeVolumes } from '../node/containers/volumes/node-volumes.ts';
 import type { VolumeDisk } from '../node/containers/volumes/volume-disk.ts';
-import type { LogArchive } from '../node/logs/log-archive.ts';
-import type { LogSearch } from '../node/logs/log-search.ts';
-import type { OpenedPackets } from '../node/routing/nftables/open-nftables.ts';
+import type { SharedImages } from '../node/images/open-images.ts';
 import type { HttpProxy } from '../node/ingress/http-proxy.ts';
+import type { LogArchive } from '../node/logs/log-archive.ts';
+import type { FrontBoard } from '../node/routing/listener-status.ts';
+import type { OpenedPackets } from '../node/routing/nftables/open-nftables.ts';
+import type { WorkingPodNetwork } from '../node/routing/pod-network/open-pod-network.ts';
 import type { PolicyJudge } from '../node/routing/policies/policy-evaluator.ts';
 import type { RunningPods } from '../node/routing/policies/running-pods.ts';
-import type { FrontBoard } from '../node/routing/listener-status.ts';
-import type { WorkingPodNetwork } from '../node/routing/pod-network/open-pod-network.ts';
-import type { Objects } from '../objects/objects.ts';
 import type { CharterDesk } from '../objects/federation/charter.ts';
+import type { Objects } from '../objects/objects.ts';
 import type { SecretKeyKeeping } from '../zone/pki/secret-key-distribution.ts';
 import type { NodeProbe } from './health/probe/probe-run.ts';
 
@@ -42,8 +41,6 @@ export interface OpenedParts {
 export interface PeerParts extends OpenedParts {
   /** Undefined at a witness. */
   readonly work: Work | undefined;
-  /** Searches the logs of all peers. */
-  readonly logSearch: LogSearch;
 }
 
 /** The parts that only a full peer has, not a witness: its Node, and what its pods need. */

@@ -1,47 +1,18 @@
-// Creates the check of write permissions that this peer runs while it leads, from the rules of all folders.
+// Creates the write guard, which checks each write while this peer leads, from the record rules of all features.
 
 import type { ProposalJudge, Store, StoreView } from '../../consensus/index.ts';
 import type { Clock, Logger } from '../../runtime/index.ts';
-import { admissionRules } from '../zone/pki/record-rules.ts';
-import { clusterKey, parsePeer, peerKey, sealedAuthorityKey } from '../zone/pki/records.ts';
-import { alertRules } from '../zone/health/alert-duties.ts';
-import { backupRule } from '../zone/backup/backup-schedule.ts';
-import { writerLeaseRules } from '../node/containers/fencing/writer-lease.ts';
-import { foundingRule } from '../zone/duties/bootstrap-controller.ts';
-import { charterRules } from '../zone/federation/charter/record-rules.ts';
-import { followingRules, refuseAtCopy } from '../zone/federation/mirroring/record-rules.ts';
-import { hostClaimsRule } from '../zone/ingress/claim-recording.ts';
-import { gatewayRule } from '../zone/ingress/gateway/definitions-bootstrap.ts';
-import { snapshotRule } from '../zone/storage/snapshots/definitions-bootstrap.ts';
-import { gatewayClassFounding } from '../zone/ingress/gateway/gateway-controller.ts';
-import { ingressClassFounding } from '../zone/ingress/ingress-class-bootstrap.ts';
-import { sharesRules } from '../zone/federation/distribution/record-rules.ts';
-import { rebalanceRule } from '../zone/scheduling/rebalance/setting.ts';
-import { clusterPolicyFounding } from '../zone/routing/policies/cluster-policy-bootstrap.ts';
-import { runtimeClassFounding } from '../zone/scheduling/runtime-class-bootstrap.ts';
-import { storageClassFounding } from '../zone/storage/class-bootstrap.ts';
-import { replicatedClassFounding } from '../zone/storage/replicated/class-bootstrap.ts';
-import { podRangeRule } from '../node/containers/node-status/pod-range.ts';
-import type { DutyDefinition } from '../zone/duties/duty.ts';
 import type { Authorization } from '../api/authorization/authorizer.ts';
 import { createUserJudge } from '../api/authorization/user-writes.ts';
-import { admissionRecordRule } from '../objects/store/admission-record.ts';
-import { evictionPolicyRule } from '../objects/replication/eviction-policy.ts';
-import { imageSettingsRule } from '../objects/images/image-settings.ts';
-import { knownImagesRule } from '../objects/images/known-images.ts';
-import { loadedImagesRule } from '../objects/images/loaded-images.ts';
-import { poolRule } from '../objects/routing/address-pool.ts';
-import { portOrderRule } from '../objects/routing/port-order.ts';
-import { networkRule } from '../objects/routing/network-change.ts';
-import { addedRangesRule } from '../objects/routing/added-ranges.ts';
-import { nodeRangeRule } from '../objects/routing/node-ranges.ts';
-import { addressRules } from '../objects/routing/service-addresses.ts';
-import { copiesRule } from '../objects/storage/replica-decisions.ts';
-import { createProposalJudge } from '../zone/write-guard/write-guard.ts';
-import { createRefusalLog } from '../zone/write-guard/refusal-log.ts';
-import { allocationRule, lockRule } from '../zone/write-guard/shared-records.ts';
 import type { Objects } from '../objects/objects.ts';
-import { levelRule } from './upgrade/upgrade.ts';
+import { admissionRecordRule } from '../objects/store/admission-record.ts';
+import type { DutyDefinition } from '../zone/duties/duty.ts';
+import { refuseAtCopy } from '../zone/federation/mirroring/record-rules.ts';
+import { clusterKey, parsePeer, peerKey, sealedAuthorityKey } from '../zone/pki/records.ts';
+import { createRefusalLog } from '../zone/write-guard/refusal-log.ts';
+import { lockRule } from '../zone/write-guard/shared-records.ts';
+import { createProposalJudge } from '../zone/write-guard/write-guard.ts';
+import { FEATURES } from './features.ts';
 
 export interface PeerJudgeParts {
   readonly store: Pick<Store, 'view'>;
@@ -60,6 +31,7 @@ export function createPeerJudge(parts: PeerJudgeParts): ProposalJudge {
   const nodeOf = memberNames(store.view, parts.saidName);
   const duties = new Map(parts.duties.map((duty) => [duty.name, duty]));
   const users = createUserJudge(parts.authorization, objects.view.kinds);
+  const context = { view: store.view, duties, nodeOf, authorization: parts.authorization };
   return createProposalJudge({
     store: store.view,
     view: objects.view,
@@ -72,39 +44,9 @@ export function createPeerJudge(parts: PeerJudgeParts): ProposalJudge {
     nodeOf,
     holdsAuthority: (peer) => store.view.get(sealedAuthorityKey(peer)) !== undefined,
     records: [
-      allocationRule(duties),
       lockRule(nodeOf),
-      podRangeRule,
-      networkRule,
-      nodeRangeRule,
-      addedRangesRule,
-      imageSettingsRule,
-      knownImagesRule(store.view),
-      loadedImagesRule,
-      poolRule,
-      portOrderRule,
-      backupRule,
-      ...alertRules,
-      rebalanceRule,
-      evictionPolicyRule,
-      ...writerLeaseRules,
-      foundingRule(storageClassFounding),
-      foundingRule(replicatedClassFounding),
-      copiesRule(store.view),
-      foundingRule(runtimeClassFounding),
-      foundingRule(clusterPolicyFounding),
-      foundingRule(ingressClassFounding),
-      foundingRule(gatewayClassFounding),
-      gatewayRule,
-      hostClaimsRule,
-      snapshotRule,
-      levelRule,
-      ...charterRules,
-      ...sharesRules,
-      ...followingRules,
-      ...addressRules,
       admissionRecordRule,
-      ...admissionRules(nodeOf, parts.authorization.mayAll),
+      ...FEATURES.flatMap(({ recordRules }) => recordRules?.(context) ?? []),
     ],
     refused: createRefusalLog(clock, log),
   });

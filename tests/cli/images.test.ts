@@ -6,7 +6,7 @@ import { LIST_PROTOCOL, listImages, tellImages } from '../../actors/node/images/
 import type { SharedImages } from '../../actors/node/images/open-images.ts';
 import type { ImageStore } from '../../actors/objects/images/image-store.ts';
 import { imageSettingsResource } from '../../actors/peer/images/settings-resource.ts';
-import { images } from '../../actors/peer/images/image-resource.ts';
+import { imageResource } from '../../actors/peer/images/image-resource.ts';
 import { levelKey } from '../../consensus/index.ts';
 import { ok } from '../../runtime/index.ts';
 import { createMemoryStore } from '../actors/objects/memory-store.ts';
@@ -50,7 +50,7 @@ describe('the images of a cluster', () => {
       store: records,
       extras: [
         imageSettingsResource({ store: records }),
-        images({ mesh: meshes.get('peer-1')!, work }),
+        imageResource({ mesh: meshes.get('peer-1')!, work }),
       ],
     });
   });

@@ -5,9 +5,6 @@
 //                        |  ^
 //                 freeze |  | resume
 
-import { allocations } from '../../actors/peer/scheduling/allocation-resource.ts';
-import { evictionPolicies } from '../../actors/peer/replication/eviction-policy-resource.ts';
-import { rebalances } from '../../actors/peer/scheduling/rebalance-resource.ts';
 import { evictThrough, leaveZone } from '../../actors/peer/leaving.ts';
 import { startPeer } from '../../actors/peer/peer.ts';
 import type { Peer } from '../../actors/peer/peer.ts';
@@ -467,11 +464,7 @@ function portsOf(
         read: () => undefined,
         keys: () => [],
       },
-      extras: (parts) => [
-        allocations(parts),
-        evictionPolicies(parts.store),
-        rebalances({ ...parts, clock: host.clock }),
-      ],
+      extras: () => [],
       ...(backups === undefined ? {} : { backups }),
       ...(tellReceiver === undefined ? {} : { tellReceiver }),
     },

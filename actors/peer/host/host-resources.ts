@@ -1,17 +1,14 @@
-// The resources that a peer on a real machine serves besides those of Kubernetes.
+// The API resources that need this machine's keys or credentials. Features bring all others themselves.
 
 import { ok } from '../../../runtime/index.ts';
-import { metricsResources } from '../metrics/resources.ts';
-import type { BackupSource } from '../backup/backup-source.ts';
-import { backupSchedules } from '../backup/schedule-resource.ts';
 import { backups } from '../backup/backup-resource.ts';
-import { skeinResources } from '../resources/skein-resources.ts';
-import { createUsageCollection } from '../../node/metrics/telemetry/usage-collection.ts';
+import type { BackupSource } from '../backup/backup-source.ts';
 import { zoneResources } from '../federation/resources.ts';
-import type { leaveZone } from '../leaving.ts';
+import { leaveZone } from '../leaving.ts';
 import type { OpenedParts, PeerParts } from '../peer-parts.ts';
-import { version } from '../version.ts';
 import type { HostAdmission } from '../pki/joining.ts';
+import { skeinResources } from '../resources/skein-resources.ts';
+import { version } from '../version.ts';
 import type { Prepared } from './host-preparation.ts';
 
 export const backupSource = (
@@ -27,7 +24,6 @@ export function resourcesOf(
   leave: () => ReturnType<typeof leaveZone>,
 ) {
   const { name, zone } = prepared.kept.current();
-  const usage = createUsageCollection({ ...parts, clock: prepared.clock });
   const own = skeinResources(parts, {
     clock: prepared.clock,
     name,
@@ -54,8 +50,6 @@ export function resourcesOf(
   return [
     ...own,
     backups({ ...backupSource(prepared, admission, parts), holderApi, log: prepared.options.log }),
-    backupSchedules({ store: parts.store, clock: prepared.clock }),
     ...zoneResources(prepared, parts),
-    ...metricsResources({ view: parts.objects.view, usage }),
   ];
 }

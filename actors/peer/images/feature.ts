@@ -1,4 +1,4 @@
-// Lets this peer's engine share its images with others, where anybody can read what they consist of.
+// The images feature: peers share pulled images, and keep replicas of loaded ones.
 
 import { prefixEnd } from '../../../consensus/index.ts';
 import type { ContainerDriver } from '../../node/containers/driver/container-driver.ts';
@@ -6,12 +6,33 @@ import { keptImagesActor } from '../../node/images/loaded-images-actor.ts';
 import type { KeptImagesOptions } from '../../node/images/loaded-images-actor.ts';
 import { openImages } from '../../node/images/open-images.ts';
 import type { SharedImages } from '../../node/images/open-images.ts';
+import { imageSettingsRule } from '../../objects/images/image-settings.ts';
 import type { ImageStore } from '../../objects/images/image-store.ts';
-import { LOADED_PREFIX, loadedImages } from '../../objects/images/loaded-images.ts';
+import { knownImagesRule } from '../../objects/images/known-images.ts';
+import {
+  LOADED_PREFIX,
+  loadedImages,
+  loadedImagesRule,
+} from '../../objects/images/loaded-images.ts';
 import { watchAlways } from '../../objects/store/resumable-watch.ts';
+import type { Feature } from '../feature.ts';
 import type { OpenedParts, Work } from '../peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
 import { supervision } from '../supervision.ts';
+import { imageResource } from './image-resource.ts';
+import { loadedImagesResource } from './loaded-image-resource.ts';
+import { imageSettingsResource } from './settings-resource.ts';
+
+export const imagesFeature: Feature = {
+  recordRules: ({ view }) => [imageSettingsRule, knownImagesRule(view), loadedImagesRule],
+  start: ({ parts, node }) => {
+    if (node !== undefined) spawnKeptImages(parts, node);
+    return {
+      resources: [imageSettingsResource(parts), imageResource(parts), loadedImagesResource(parts)],
+      stop: () => node?.images?.close(),
+    };
+  },
+};
 
 export async function shareImages(
   driver: ContainerDriver,
@@ -36,7 +57,7 @@ export async function shareImages(
 }
 
 /** Keeps images that people have loaded. */
-export function spawnKeptImages({ system, mesh, store }: OpenedParts, { images }: Work): void {
+function spawnKeptImages({ system, mesh, store }: OpenedParts, { images }: Work): void {
   if (images === undefined) return;
   const options: KeptImagesOptions = {
     self: mesh.self,

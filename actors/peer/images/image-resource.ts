@@ -22,7 +22,7 @@ export interface ImagesParts {
 
 const kind = 'Image';
 
-export function images({ mesh, work }: ImagesParts): ExtraResource {
+export function imageResource({ mesh, work }: ImagesParts): ExtraResource {
   const ask = (peer: string): Promise<Result<ImageList>> | undefined => {
     if (peer !== mesh.self) return askForImages(mesh, peer);
     return work?.images?.list();

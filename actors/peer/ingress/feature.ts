@@ -1,15 +1,35 @@
-// Starts what answers for Ingresses on this machine, where there is a proxy to do it.
+// The ingress feature: Ingresses and Gateways, their certificates, and the HTTP proxy of this machine.
 
 import { ingressActor } from '../../node/ingress/ingress-actor.ts';
 import type { IngressOptions } from '../../node/ingress/ingress-actor.ts';
-import type { OpenedParts, Work } from '../peer-parts.ts';
+import { foundingRule } from '../../zone/duties/bootstrap-controller.ts';
+import { hostClaimsRule } from '../../zone/ingress/claim-recording.ts';
+import { gatewayRule } from '../../zone/ingress/gateway/definitions-bootstrap.ts';
+import { gatewayClassFounding } from '../../zone/ingress/gateway/gateway-controller.ts';
+import { ingressClassFounding } from '../../zone/ingress/ingress-class-bootstrap.ts';
+import { ingressDuties } from '../../zone/ingress/ingress-duties.ts';
+import type { Feature, RunningNode } from '../feature.ts';
+import type { OpenedParts } from '../peer-parts.ts';
 import { supervision } from '../supervision.ts';
 
-export function spawnIngress(
+export const ingressFeature: Feature = {
+  duties: ({ parts, ports }) => ingressDuties(parts.store, parts.objects, ports.api.acme),
+  recordRules: () => [
+    foundingRule(ingressClassFounding),
+    foundingRule(gatewayClassFounding),
+    gatewayRule,
+    hostClaimsRule,
+  ],
+  start: ({ options, parts, node }) => {
+    if (node !== undefined) spawnIngress(options.name, parts, node);
+    return { stop: ({ endPods }) => (endPods ? node?.proxy?.end() : undefined) };
+  },
+};
+
+function spawnIngress(
   nodeName: string,
   { system, mesh, objects, store }: OpenedParts,
-  { proxy, fronts, hasClusterAddresses, podNetwork }: Work,
-  report: IngressOptions['report'],
+  { proxy, fronts, hasClusterAddresses, podNetwork, status }: RunningNode,
 ): void {
   if (proxy === undefined) return;
   const frontOf: IngressOptions['frontOf'] = ({ namespace, service, port }, clusterIP) => {
@@ -20,6 +40,7 @@ export function spawnIngress(
     const [, address, at] = /^(.*):(\d+)$/.exec(front?.address ?? '') ?? [];
     return address === undefined ? undefined : { address, port: Number(at) };
   };
+  const report: IngressOptions['report'] = (standing) => status.tell({ type: 'ingress', standing });
   const options = {
     nodeName,
     view: objects.view,

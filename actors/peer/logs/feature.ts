@@ -1,18 +1,35 @@
-// Lets this peer search the logs of all, keep those of its pods, and make room with them.
+// The logs feature: archives and replicates the pod logs of this node, and searches those of all nodes.
 
 import type { Clock } from '../../../runtime/index.ts';
+import type { MachineSurvey } from '../../node/health/machine-survey.ts';
 import { archiveActor } from '../../node/logs/archive-actor.ts';
 import type { LiveLog } from '../../node/logs/archive-paths.ts';
-import { copierActor } from '../../node/logs/replicas/sender-actor.ts';
-import { copiesActor } from '../../node/logs/replicas/receiver-actor.ts';
-import { copiesProtocol } from '../../node/logs/replicas/replica-protocol.ts';
-import type { MachineSurvey } from '../../node/health/machine-survey.ts';
 import { exporterActor } from '../../node/logs/exports/exporter-actor.ts';
 import type { LogArchive } from '../../node/logs/log-archive.ts';
 import { createLogSearch } from '../../node/logs/log-search.ts';
 import type { LogSearch, SearchHere } from '../../node/logs/log-search.ts';
+import { copiesActor } from '../../node/logs/replicas/receiver-actor.ts';
+import { copiesProtocol } from '../../node/logs/replicas/replica-protocol.ts';
+import { copierActor } from '../../node/logs/replicas/sender-actor.ts';
+import type { Feature } from '../feature.ts';
 import type { OpenedParts, Work } from '../peer-parts.ts';
 import { supervision } from '../supervision.ts';
+import { logResource } from './resources.ts';
+
+export const logsFeature: Feature = {
+  start: ({ options, ports: { clock }, parts, node }) => {
+    const logSearch = openLogSearch(options.name, parts, node, clock);
+    if (node !== undefined) spawnArchive(options.name, parts, node);
+    return {
+      resources: [logResource({ view: parts.objects.view, logSearch, clock })],
+      survey: () => surveyLogs(node?.logs),
+      stop: () => {
+        logSearch.close();
+        node?.logs?.close();
+      },
+    };
+  },
+};
 
 /** The logs of all containers that are still here. */
 async function liveLogs({ driver }: Pick<Work, 'driver'>): Promise<readonly LiveLog[]> {
@@ -35,7 +52,7 @@ function searchHere({ driver, logs }: Work): SearchHere | undefined {
   };
 }
 
-export const openLogSearch = (
+const openLogSearch = (
   node: string,
   { mesh }: OpenedParts,
   work: Work | undefined,
@@ -50,7 +67,7 @@ export const openLogSearch = (
   });
 
 /** Keeps the logs of this machine, their copies elsewhere, and those of others here. */
-export function spawnArchive(
+function spawnArchive(
   node: string,
   { system, mesh, objects }: OpenedParts,
   { logs, driver }: Work,

@@ -28,7 +28,7 @@ export interface LogsParts {
 }
 
 /** Everybody may ask, and gets what the rights on `pods/log` and `events` allow. */
-export const logs = (parts: LogsParts): ExtraResource => ({
+export const logResource = (parts: LogsParts): ExtraResource => ({
   plural: 'logs',
   singular: 'log',
   kind: 'LogLine',

@@ -1,51 +1,27 @@
-// Skein's own API resources: peers, this peer's status, tokens, leaving, why pods wait, what nodes have left.
+// The API resources of membership: peers, this peer's status, tokens, rotation of the authority, and leaving.
 
-import { placeOf } from '../health/alerts.ts';
-import { createTeller } from '../../zone/health/receivers/send-notification.ts';
-import { examinationParts, membersIn, recordsIn } from '../health/doctor-dependencies.ts';
-import type { PeerParts, Work } from '../peer-parts.ts';
-import type { Mesh, PeerId, Ties } from '../../../mesh/index.ts';
-import type { ActorSystem, Clock, Result } from '../../../runtime/index.ts';
 import type { Store } from '../../../consensus/index.ts';
-import type { PeerRecord } from '../../zone/pki/records.ts';
-import { alertResources } from '../health/alert-resources.ts';
-import { allocations } from '../scheduling/allocation-resource.ts';
-import { diagnoses } from '../health/doctor-resource.ts';
-import { explanations } from '../scheduling/explanation-resource.ts';
-import { apiVersion, refuse, reply, timeText } from './extra-replies.ts';
+import type { Mesh, PeerId } from '../../../mesh/index.ts';
+import type { Clock, Result } from '../../../runtime/index.ts';
 import type { ExtraResource, ExtraResources } from '../../api/extra-resources.ts';
-import { listPeers, peerNamed } from './peer-listing.ts';
-import type { ListedPeer } from './peer-listing.ts';
+import type { Behalf } from '../../objects/store/write-origin.ts';
+import { recordsIn } from '../health/doctor-dependencies.ts';
+import type { Work } from '../peer-parts.ts';
 import { authorityRotations } from '../pki/rotation-resource.ts';
 import type { RotationPorts } from '../pki/rotation-resource.ts';
 import { bearerTokens, joinTokens } from '../pki/token-resource.ts';
 import type { TokenPorts } from '../pki/token-resource.ts';
-import type { Behalf } from '../../objects/store/write-origin.ts';
-import type { Objects } from '../../objects/objects.ts';
-import { evictionPolicies } from '../replication/eviction-policy-resource.ts';
-import { images } from '../images/image-resource.ts';
-import { imageSettingsResource } from '../images/settings-resource.ts';
-import { loadedImagesResource } from '../images/loaded-image-resource.ts';
-import { logs } from '../logs/resources.ts';
-import { networks } from '../routing/network-resource.ts';
-import { probes } from '../health/probe/probe-resource.ts';
-import { rebalances } from '../scheduling/rebalance-resource.ts';
+import { apiVersion, refuse, reply, timeText } from './extra-replies.ts';
+import { listPeers, peerNamed } from './peer-listing.ts';
+import type { ListedPeer } from './peer-listing.ts';
 import { toldFacts } from './published-facts.ts';
-import { upgrades } from '../upgrade/upgrade-resource.ts';
-import { volumeData } from '../backup/volume-data-resource.ts';
 
 /** The parts of the peer that the resources need. */
 export interface ResourceParts {
-  readonly system: Pick<ActorSystem, 'ask' | 'ref'>;
-  readonly mesh: Pick<Mesh, 'self' | 'members' | 'memberNamed' | 'member' | 'openStream'>;
-  readonly store: Pick<Store, 'status' | 'view' | 'barrier' | 'transact'>;
-  readonly objects: Pick<Objects, 'view'>;
-  readonly ties: Pick<Ties, 'zones'>;
-  readonly logSearch: PeerParts['logSearch'];
-  /** Undefined at a witness. */
-  readonly work:
-    | Pick<Work, 'fronts' | 'place' | 'images' | 'volumes' | 'driver' | 'probe'>
-    | undefined;
+  readonly mesh: Pick<Mesh, 'self' | 'members' | 'member'>;
+  readonly store: Pick<Store, 'status' | 'view'>;
+  /** Undefined on a witness. */
+  readonly work: Pick<Work, 'fronts' | 'place'> | undefined;
 }
 
 export interface ResourcePorts extends TokenPorts, RotationPorts {
@@ -60,32 +36,12 @@ export interface ResourcePorts extends TokenPorts, RotationPorts {
 }
 
 export function skeinResources(parts: ResourceParts, ports: ResourcePorts): ExtraResources {
-  const members = (): readonly PeerRecord[] => membersIn(parts.store);
   return [
     peers(parts, ports),
     peerStatuses(parts, ports),
-    diagnoses(examinationParts(parts, ports.clock)),
-    probes({ ...parts, clock: ports.clock }),
-    explanations({ ...parts, clock: ports.clock }),
-    allocations(parts),
-    networks(parts),
-    logs({ ...parts, view: parts.objects.view, clock: ports.clock }),
-    imageSettingsResource(parts),
-    images(parts),
-    loadedImagesResource(parts),
-    rebalances({ ...parts, clock: ports.clock }),
-    evictionPolicies(parts.store),
     joinTokens(ports),
     bearerTokens(ports),
     authorityRotations(ports),
-    upgrades({ ...parts, members }),
-    ...alertResources({
-      ...parts,
-      clock: ports.clock,
-      tell: createTeller(ports.clock),
-      place: () => placeOf(parts),
-    }),
-    volumeData({ ...parts, clock: ports.clock }),
     leaves(ports),
   ];
 }

@@ -5,7 +5,7 @@ import type { LogQuestion } from '../../../../actors/node/logs/peer-query.ts';
 import type { FoundLogs } from '../../../../actors/node/logs/log-search.ts';
 import type { NodeLine } from '../../../../actors/node/logs/merged-results.ts';
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
-import { logs } from '../../../../actors/peer/logs/resources.ts';
+import { logResource } from '../../../../actors/peer/logs/resources.ts';
 import { as, createFixture, createTestClock, pod } from '../../api/api-fixture.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 
@@ -29,7 +29,7 @@ async function world() {
   };
   // A machine that has left the cluster.
   const hasCopiesOf = (node: string): boolean => node === 'n0';
-  const extras = [logs({ view, logSearch: { search, hasCopiesOf }, clock: createTestClock() })];
+  const extras = [logResource({ view, logSearch: { search, hasCopiesOf }, clock: createTestClock() })];
   const fixture = await createFixture({ store, extras, roles: true });
   const { json } = fixture;
   const uids = new Map<string, string>();

@@ -1,0 +1,43 @@
+// Creates the API server of a peer.
+
+import { speaks } from '../../consensus/index.ts';
+import { createGateway } from '../api/api-server.ts';
+import type { Gateway } from '../api/api-server.ts';
+import type { ExtraResources } from '../api/extra-resources.ts';
+import type { GatewayOptions } from '../api/options.ts';
+import type { RunningPeer } from './feature.ts';
+
+export function createPeerApi(
+  { options, ports, parts, streams, measuring }: RunningPeer,
+  admission: Pick<GatewayOptions, 'admission' | 'ask' | 'authorization' | 'convert'>,
+  resources: ExtraResources,
+): Gateway {
+  const { clock, random, log } = ports;
+  const { store, objects, ties, secretKeys } = parts;
+  const { requests, print: metrics } = measuring.exposition;
+  return createGateway({
+    store,
+    objects,
+    ...admission,
+    streams,
+    ties,
+    reviewToken: ports.api.reviewToken,
+    hasEnded: ports.api.hasEnded,
+    canOpenSecrets: () => secretKeys?.isReady() ?? true,
+    accountTokens: ports.api.accountTokens,
+    mayLeaderBeOlder: () => !speaks(store.view, 'status-metadata'),
+    extras: [...ports.api.extras(parts), ...resources],
+    memoryBytes: ports.zoneLog.memory?.bytes,
+    audit: ports.api.audit,
+    clock,
+    random,
+    log: log.child({ part: 'gateway' }),
+    version: options.version,
+    platform: ports.machine.platform,
+    serverAddress: options.api.replace('https://', ''),
+    unready: () => (store.status().leader === undefined ? 'the zone has no leader' : undefined),
+    metrics,
+    series: measuring.series,
+    onAnswered: requests.record,
+  });
+}

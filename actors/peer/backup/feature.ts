@@ -1,0 +1,25 @@
+// The backup feature: scheduled backups, and access to the files of this node's volumes.
+
+import { backupDuty } from '../../zone/backup/backup-actor.ts';
+import { backupRule } from '../../zone/backup/backup-schedule.ts';
+import type { Feature } from '../feature.ts';
+import { backupSchedules } from './schedule-resource.ts';
+import { volumeData } from './volume-data-resource.ts';
+import { serveVolumes } from './volume-reading.ts';
+
+export const backupFeature: Feature = {
+  duties: ({
+    parts,
+    ports: {
+      api: { backups },
+    },
+  }) => (backups === undefined ? [] : [backupDuty(parts.store, parts.objects, backups(parts))]),
+  recordRules: () => [backupRule],
+  start: ({ parts, ports, node }) => {
+    const { clock } = ports;
+    if (node !== undefined) serveVolumes(parts, node, ports);
+    return {
+      resources: [volumeData({ ...parts, clock }), backupSchedules({ store: parts.store, clock })],
+    };
+  },
+};

@@ -1,0 +1,90 @@
+// The shape of a feature: what it adds to the zone, what it runs on a peer, and how it stops.
+
+import type { StoreView } from '../../consensus/index.ts';
+import type { ActorRef } from '../../runtime/index.ts';
+import type { Gateway } from '../api/api-server.ts';
+import type { Authorization } from '../api/authorization/authorizer.ts';
+import type { ExtraResources } from '../api/extra-resources.ts';
+import type { GatewayCounters } from '../api/options.ts';
+import type { NodeStatusMessage } from '../node/containers/node-status/node-status-actor.ts';
+import type { ExtensionMemory } from '../node/health/extension-memory.ts';
+import type { MachineSurvey } from '../node/health/machine-survey.ts';
+import type { PodStreams } from '../objects/containers/pod-streams.ts';
+import type { Convert } from '../objects/conversion/conversion.ts';
+import type { AskService } from '../objects/routing/services/service-client.ts';
+import type { RecordRule } from '../objects/store/proposed-writes.ts';
+import type { LeafSource } from '../promql/leaf.ts';
+import type { DutyDefinition } from '../zone/duties/duty.ts';
+import type { Fencing } from './containers/fencing.ts';
+import type { PodAccess } from './containers/node-basics.ts';
+import type { Measuring } from './metrics/measuring.ts';
+import type { PeerOptions } from './peer-options.ts';
+import type { OpenedParts, PeerParts, Work } from './peer-parts.ts';
+import type { PeerPorts } from './peer-ports.ts';
+
+/** A peer uses these members in their order here. Only `start` may have side effects. */
+export interface Feature {
+  /** The singleton tasks of the zone. Every peer lists them all, because the write guard checks their rights. */
+  readonly duties?: (peer: OpenedPeer) => readonly DutyDefinition[];
+  /** Who may write the feature's records in the store. A key without a rule cannot be written. */
+  readonly recordRules?: (guard: GuardContext) => readonly RecordRule[];
+  /** Called on every peer, also on a witness and in safe mode. */
+  readonly start?: (peer: RunningPeer) => StartedFeature;
+}
+
+export interface StartedFeature {
+  /** Served by the API beside the kinds of Kubernetes. */
+  readonly resources?: ExtraResources;
+  /** What `skein doctor` learns about the feature on this machine. */
+  readonly survey?: () => Promise<Partial<MachineSurvey>>;
+  /** Called once the API server exists. */
+  readonly onApi?: (api: Gateway) => void;
+  /** Called first when the peer stops, while its actors still run. */
+  readonly prepareStop?: () => void;
+  /** Called after the actors have stopped. With `endPods` the peer leaves nothing running on the machine. */
+  readonly stop?: (options: { readonly endPods: boolean }) => Promise<unknown> | void;
+}
+
+/** A peer whose Raft log is open. Its node does not exist yet, so the functions must not be called at once. */
+export interface OpenedPeer {
+  readonly options: PeerOptions;
+  readonly ports: PeerPorts;
+  readonly parts: OpenedParts;
+  /** Calls a server in the cluster through its Service. */
+  readonly ask: AskService;
+  readonly convert: Convert;
+  readonly series: () => LeafSource;
+  readonly readLog: PodStreams['logs'];
+}
+
+export interface GuardContext {
+  readonly view: StoreView;
+  readonly duties: ReadonlyMap<string, DutyDefinition>;
+  /** The name of a current member; undefined for any other peer. */
+  readonly nodeOf: (peer: string) => string | undefined;
+  readonly authorization: Authorization;
+}
+
+/** The node of a peer that runs pods. */
+export interface RunningNode extends Work {
+  readonly fencing: Fencing;
+  /** Writes the conditions of the Node. */
+  readonly status: ActorRef<NodeStatusMessage>;
+}
+
+export interface RunningPeer {
+  readonly options: PeerOptions;
+  readonly ports: PeerPorts;
+  readonly parts: PeerParts;
+  /** Undefined on a witness and in safe mode. */
+  readonly node: RunningNode | undefined;
+  /** The local pods, also in safe mode. Undefined on a witness. */
+  readonly access: PodAccess | undefined;
+  /** Logs, exec and connections for the pods of all nodes. */
+  readonly streams: PodStreams;
+  readonly measuring: Measuring;
+  readonly extensions: ExtensionMemory;
+  readonly counters: () => GatewayCounters;
+  /** The surveys of all features together. */
+  readonly survey: () => Promise<Partial<MachineSurvey>>;
+}

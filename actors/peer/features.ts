@@ -1,0 +1,37 @@
+// All features of a peer. They start in this order and stop in reverse.
+
+import { aggregationFeature } from './aggregation/feature.ts';
+import { backupFeature } from './backup/feature.ts';
+import { containersFeature } from './containers/feature.ts';
+import type { Feature } from './feature.ts';
+import { federationFeature } from './federation/feature.ts';
+import { healthFeature } from './health/feature.ts';
+import { imagesFeature } from './images/feature.ts';
+import { ingressFeature } from './ingress/feature.ts';
+import { logsFeature } from './logs/feature.ts';
+import { metricsFeature } from './metrics/feature.ts';
+import { pkiFeature } from './pki/feature.ts';
+import { replicationFeature } from './replication/feature.ts';
+import { routingFeature } from './routing/feature.ts';
+import { schedulingFeature } from './scheduling/feature.ts';
+import { storageFeature } from './storage/feature.ts';
+import { upgradeFeature } from './upgrade/feature.ts';
+
+/** Routing comes first, so that its kernel rules and links outlast everything that uses them. */
+export const FEATURES: readonly Feature[] = [
+  routingFeature,
+  containersFeature,
+  imagesFeature,
+  logsFeature,
+  metricsFeature,
+  storageFeature,
+  ingressFeature,
+  replicationFeature,
+  schedulingFeature,
+  federationFeature,
+  pkiFeature,
+  aggregationFeature,
+  backupFeature,
+  upgradeFeature,
+  healthFeature,
+];

@@ -1,0 +1,53 @@
+// The health feature: `skein doctor`, its probe, and alerts.
+
+import type { GatewayCounters } from '../../api/options.ts';
+import { doctorActor, doctorProtocol } from '../../node/health/doctor-actor.ts';
+import type { SurveyMachine } from '../../node/health/machine-survey.ts';
+import { alertDuties, alertRules } from '../../zone/health/alert-duties.ts';
+import type { Feature, RunningPeer } from '../feature.ts';
+import { safeModeReason } from '../safe-mode/crash-history.ts';
+import { supervision } from '../supervision.ts';
+import { alertResources } from './alert-resources.ts';
+import { alertWork, placeOf, watchQuorum } from './alerts.ts';
+import { examinationParts } from './doctor-dependencies.ts';
+import { diagnoses } from './doctor-resource.ts';
+import { surveyWork } from './node-survey.ts';
+import { probes } from './probe/probe-resource.ts';
+
+export const healthFeature: Feature = {
+  duties: ({ parts, ports: { api, clock }, readLog }) =>
+    api.tellReceiver === undefined
+      ? []
+      : alertDuties(parts.store, parts.objects, alertWork(parts, api.tellReceiver, readLog, clock)),
+  recordRules: () => alertRules,
+  start: (peer) => {
+    const { options, ports, parts, node } = peer;
+    const { clock } = ports;
+    const { tellReceiver: tell } = ports.api;
+    spawnDoctor(peer);
+    if (options.safeMode === undefined) watchQuorum(parts, tell);
+    const alerts = tell && alertResources({ ...parts, clock, tell, place: () => placeOf(parts) });
+    return {
+      resources: [
+        diagnoses(examinationParts(parts, clock)),
+        probes({ ...parts, clock }),
+        ...(alerts ?? []),
+      ],
+      survey: () => surveyWork(options.name, parts.objects.view, node),
+    };
+  },
+};
+
+/** The actor that reports on this peer to the doctors of other peers. */
+function spawnDoctor(peer: RunningPeer): void {
+  const { name, version, safeMode } = peer.options;
+  const { system, mesh, store } = peer.parts;
+  const survey: SurveyMachine = async () => ({
+    ...(await peer.ports.machine.survey(peer.access?.driver.name)),
+    ...(safeMode !== undefined && { safeMode: safeModeReason(safeMode).slice(0, 1_024) }),
+    ...(await peer.survey()),
+  });
+  const watches = (): GatewayCounters['watchUse'] => peer.counters().watchUse;
+  const source = { name, version, mesh, store, survey, watches, extensions: peer.extensions };
+  system.spawn(doctorProtocol.path, doctorActor, source, supervision);
+}

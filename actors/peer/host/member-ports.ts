@@ -1,0 +1,89 @@
+// Completes the ports of a real machine with those that need the peer's membership: transport, tokens and signatures.
+
+import { isFenced } from '../../../consensus/index.ts';
+import { peerOfUser } from '../../zone/pki/signing-rights.ts';
+import { subjectOf } from '../../zone/pki/x509-authority.ts';
+import { scheduledBackups } from '../backup/scheduled-backups.ts';
+import { federationPorts, zonePass } from '../federation/federating.ts';
+import type { PeerPorts } from '../peer-ports.ts';
+import type { Peer } from '../peer.ts';
+import type { HostAdmission } from '../pki/joining.ts';
+import { watchForTwin } from './clone-watch.ts';
+import { machinePorts } from './host-adapters.ts';
+import { machineApi } from './host-api.ts';
+import { claimAddress } from './host-machine.ts';
+import type { Prepared } from './host-preparation.ts';
+import { backupSource, resourcesOf } from './host-resources.ts';
+import { createMemberTransport } from './host-transport.ts';
+import type { PeerEnd } from './peer-end.ts';
+
+export interface Member {
+  readonly admission: HostAdmission;
+  readonly twin: ReturnType<typeof watchForTwin>;
+  readonly end: PeerEnd;
+  /** Undefined until the peer is composed. */
+  readonly peer: () => Peer | undefined;
+}
+
+export function memberPorts(
+  prepared: Prepared,
+  { admission, twin, end, peer }: Member,
+): PeerPorts & { readonly releaseAddress: () => void } {
+  const { options, clock, kept, crashRecord } = prepared;
+  let releaseAddress: (() => void) | undefined;
+  const machine = machinePorts(prepared);
+  const pass = (): Uint8Array | undefined => {
+    const authority = admission.authority();
+    return authority && zonePass(authority, kept.current(), prepared.identity.peer, clock);
+  };
+  const transport = createMemberTransport(prepared, admission, admission.heard, pass, twin.met);
+  return {
+    releaseAddress: () => releaseAddress?.(),
+    ...machine,
+    mesh: {
+      ...machine.mesh,
+      transport,
+      guests: transport.guests,
+      federation: federationPorts(prepared),
+      revocations: admission,
+      selfElsewhere: twin.heard,
+    },
+    zoneLog: { ...machine.zoneLog, beforeSetAside: twin.settled },
+    services: {
+      ...machine.services,
+      claimAddress: async (address) => {
+        // A peer holds only one address. If it claims another, it either lost the previous one to another peer of the
+        // zone, or claims it again.
+        releaseAddress?.();
+        releaseAddress = await claimAddress(address);
+        return releaseAddress !== undefined;
+      },
+    },
+    api: {
+      hasEnded: ({ groups }) => admission.isRevoked(peerOfUser(groups) ?? ''),
+      reviewToken: (token) => Promise.resolve(admission.userOf(token)),
+      accountTokens: {
+        sign: admission.signAccount,
+        read: admission.accountOf,
+        keys: admission.accountKeys,
+        isAgeing: admission.isAgeing,
+      },
+      certificates: { subjectOf, signClient: admission.signClient },
+      backups: (parts) => {
+        const source = { ...backupSource(prepared, admission, parts), parts };
+        const own = { name: kept.current().name, random: prepared.random };
+        return scheduledBackups({ ...source, ...own, work: () => peer()?.work });
+      },
+      ...machineApi(prepared),
+      extras: (parts) =>
+        resourcesOf(prepared, admission, parts, () => end.leave(parts, peer()!.gateway)),
+    },
+    onFailure: (path, error) => {
+      options.log.error('a part of this peer failed for good', { path, why: error.message });
+      if (!isFenced(error)) crashRecord.failed(`${path}: ${error.message}`);
+      end.fail(isFenced(error) ? error : new Error(`${path}: ${error.message}`, { cause: error }));
+      // The start may wait for something that can never happen now.
+      admission.stop();
+    },
+  };
+}

@@ -1,0 +1,201 @@
+// Measures this peer, its machine and its pods, keeps that as series, and asks other peers for theirs.
+
+import type { Mesh } from '../../../mesh/index.ts';
+import { createSingleFlight, wait } from '../../../runtime/index.ts';
+import type { MachineSurvey } from '../../node/health/machine-survey.ts';
+import { createCollector } from '../../node/metrics/collector.ts';
+import type { Collector } from '../../node/metrics/collector.ts';
+import { metricsActor } from '../../node/metrics/metrics-actor.ts';
+import { createPeerAnswers } from '../../node/metrics/queries/local-results.ts';
+import { createSeriesSource } from '../../node/metrics/queries/series-source.ts';
+import type { SeriesSource } from '../../node/metrics/queries/series-source.ts';
+import { scrapeTargets } from '../../node/metrics/scrape/scrape-targets.ts';
+import type { PodPlace } from '../../node/metrics/scrape/scrape-targets.ts';
+import { openSeriesStore } from '../../node/metrics/store/series-store.ts';
+import type { SeriesStore } from '../../node/metrics/store/series-store.ts';
+import { eventLoopActor } from '../../node/metrics/telemetry/event-loop-actor.ts';
+import { loadActor } from '../../node/metrics/telemetry/load-actor.ts';
+import { createExposition } from '../../node/metrics/telemetry/peer/exposition.ts';
+import type {
+  Exposition,
+  ExpositionOptions,
+} from '../../node/metrics/telemetry/peer/exposition.ts';
+import { createOwnExports } from '../../node/metrics/telemetry/exporters/own-exports.ts';
+import { usageActor, usageProtocol } from '../../node/metrics/telemetry/usage-actor.ts';
+import type { ContainerDriver } from '../../node/containers/driver/container-driver.ts';
+import type { PeerOptions } from '../peer-options.ts';
+import type { OpenedParts, Work } from '../peer-parts.ts';
+import type { MetricsPorts, PeerPorts } from '../peer-ports.ts';
+import { allocated, allocationKey, readAllocation } from '../../objects/scheduling/allocation.ts';
+import type { StoreView } from '../../../consensus/index.ts';
+import { supervision } from '../supervision.ts';
+
+export interface Measuring {
+  readonly exposition: Exposition;
+  /** The series of all peers. */
+  readonly series: SeriesSource;
+  /** For the doctor: what is missing in the series of this peer. */
+  readonly survey: () => Pick<MachineSurvey, 'metrics'>;
+  readonly close: () => Promise<void>;
+}
+
+export interface MeasuredParts extends OpenedParts {
+  readonly work: Work | undefined;
+  readonly webhooks: ExpositionOptions['webhooks'];
+  readonly counters: () => Parameters<Exposition['print']>[0];
+}
+
+export function startMeasuring(
+  options: PeerOptions,
+  ports: PeerPorts,
+  parts: MeasuredParts,
+): Measuring {
+  const { system, mesh, objects, work, counters } = parts;
+  const { view } = objects;
+  const { measureProcess } = ports.machine;
+  const exposition = createExposition({ ...options, ...parts, view, measureProcess });
+  system.spawn('event-loop', eventLoopActor, { lags: exposition.lags }, supervision);
+  const printPeer = (): string => exposition.print(counters()).text;
+  const kept = work && keepSeries(options.name, ports, parts, work, printPeer);
+  const series = createSeriesSource({
+    node: options.name,
+    view,
+    mesh,
+    clock: ports.clock,
+    answers: kept?.answers,
+  });
+  const allocated = (): ReturnType<typeof heldBy> | undefined =>
+    work === undefined ? undefined : heldBy(parts.store.view, options.name);
+  const { measureLoad } = ports.machine;
+  system.spawn('load', loadActor, { measure: measureLoad, allocated, mesh }, supervision);
+  return {
+    exposition,
+    series,
+    survey: () => {
+      const troubles = kept?.collector.troubles() ?? [];
+      return troubles.length === 0 ? {} : { metrics: [...troubles] };
+    },
+    close: async () => {
+      series.close();
+      await kept?.close();
+    },
+  };
+}
+
+interface KeptSeries {
+  readonly collector: Collector;
+  readonly answers: ReturnType<typeof createPeerAnswers>;
+  readonly close: () => Promise<void>;
+}
+
+/** Undefined where no series are kept. What pods use is measured in any case. */
+function keepSeries(
+  node: string,
+  ports: PeerPorts,
+  { system, mesh, store, objects }: OpenedParts,
+  { driver, volumes }: Work,
+  printPeer: () => string,
+): KeptSeries | undefined {
+  const { clock, metrics } = ports;
+  const readMachine = ports.machine.createReader(driver);
+  const usage = system.spawn(
+    usageProtocol.path,
+    usageActor,
+    { readMachine, readContainers: driver.usage },
+    supervision,
+  );
+  if (metrics === undefined) return undefined;
+  const { view } = objects;
+  const series = lazyStore(metrics, ports);
+  const collector = createCollector({
+    store: series.get,
+    readOwn: createOwnExports({
+      node,
+      view,
+      readMachine,
+      readContainers: driver.usage,
+      measureMachine: metrics.measureMachine,
+      measureClaims: metrics.measureClaims,
+      claimsInUse: volumes.claimsInUse,
+      tellsZone: () => tellsZone(mesh, store.status().leader),
+      printPeer,
+      tellUsage: (sample) => usage.tell({ type: 'told', sample }),
+      clock,
+    }),
+    targets: async () => {
+      // Most nodes have nothing to scrape, and then their engine is not asked.
+      let isAsked = false;
+      const plan = scrapeTargets(node, view, () => void (isAsked = true));
+      if (!isAsked) return plan;
+      const places = await podPlaces(driver);
+      return scrapeTargets(node, view, (uid) => places.get(uid));
+    },
+    scrape: metrics.scrape,
+    clock,
+  });
+  system.spawn('metrics', metricsActor, { collector }, supervision);
+  const answers = createPeerAnswers({
+    store: series.get,
+    description: collector.description,
+    clock,
+  });
+  return { collector, answers, close: series.close };
+}
+
+/** Whether this peer tells what concerns no node: the leader does, or else the first that keeps series. */
+function tellsZone(mesh: Pick<Mesh, 'self' | 'members'>, leader: string | undefined): boolean {
+  const able = mesh
+    .members()
+    .filter(({ status, facts }) => status === 'alive' && facts.keepsSeries === true)
+    .map(({ peer }) => peer);
+  return mesh.self === (able.find((peer) => peer === leader) ?? able[0]);
+}
+
+/** Opened with the first turn, or the first question: a peer that starts has more important things to do. */
+function lazyStore({ disk, directory, budgetBytes }: MetricsPorts, { log, clock }: PeerPorts) {
+  const opening = createSingleFlight<SeriesStore>();
+  let opened: SeriesStore | undefined;
+  return {
+    get: async (): Promise<SeriesStore> => {
+      opened ??= await opening('store', () =>
+        openSeriesStore({
+          disk,
+          directory,
+          budgetBytes,
+          log: log.child({ part: 'metrics' }),
+          pause: () => wait(clock, 0),
+        }),
+      );
+      return opened;
+    },
+    close: async () => opened?.close(),
+  };
+}
+
+/** Where pods share an address, another port than a declared one would be that of somebody else. */
+async function podPlaces(driver: ContainerDriver): Promise<ReadonlyMap<string, PodPlace>> {
+  const pods = await driver.pods();
+  if (!pods.ok) throw pods.error;
+  const isShared = driver.capabilities.addresses === 'mapped';
+  return new Map(
+    pods.value
+      .filter(({ state }) => state === 'ready')
+      .map(({ config, address, ports }) => [
+        config.uid,
+        {
+          address,
+          portFor: (port) =>
+            ports.find(({ containerPort }) => containerPort === port)?.servedPort ??
+            (isShared ? undefined : port),
+        },
+      ]),
+  );
+}
+
+/** The sum of what the pods on a node have reserved. */
+function heldBy(records: Pick<StoreView, 'get'>, node: string) {
+  const { cpuMillis, memoryBytes, pods } = allocated(
+    readAllocation(records.get(allocationKey(node))),
+  );
+  return { cpuMillis, memoryBytes, pods };
+}

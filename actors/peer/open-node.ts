@@ -1,0 +1,120 @@
+// Opens the node of a peer: its addresses, its container driver and what pods need, its Node object, and its fence.
+
+import { awaitFormerHolder } from '../node/containers/fencing/writer-lease.ts';
+import { keepNode, takePlace } from '../node/containers/node-status/node-registration.ts';
+import { nodeStatusActor } from '../node/containers/node-status/node-status-actor.ts';
+import { createFrontBoard } from '../node/routing/listener-status.ts';
+import { openDevices } from './containers/devices.ts';
+import { startFencing } from './containers/fencing.ts';
+import type { Fencing } from './containers/fencing.ts';
+import { openPodAccess, registrationOf } from './containers/node-basics.ts';
+import type { RunningNode, RunningPeer } from './feature.ts';
+import { openProbe } from './health/probe/node-probe.ts';
+import { shareImages } from './images/feature.ts';
+import type { PeerOptions } from './peer-options.ts';
+import type { OpenedParts, Work } from './peer-parts.ts';
+import type { PeerPorts } from './peer-ports.ts';
+import { joinPods, openPodNetwork } from './routing/pod-network.ts';
+import { openServiceNetwork } from './routing/service-network.ts';
+import { startSafeNode } from './safe-mode/safe-node.ts';
+import { openVolumes } from './storage/feature.ts';
+import { supervision } from './supervision.ts';
+import { createRemotePodStreams } from './witness.ts';
+
+export interface OpenedNode extends Pick<RunningPeer, 'access' | 'streams'> {
+  /** Undefined on a witness and in safe mode. */
+  readonly work: Work | undefined;
+  /** Undefined on a witness. */
+  readonly fencing: Fencing | undefined;
+  readonly streams: Work['streams'];
+}
+
+/** A witness gets only streams to the pods of other nodes. Resolves with undefined if the peer ended meanwhile. */
+export async function openNode(
+  options: PeerOptions,
+  ports: PeerPorts,
+  parts: OpenedParts,
+  signal: AbortSignal,
+): Promise<OpenedNode | undefined> {
+  if (options.isWitness === true) {
+    const streams = createRemotePodStreams(options, parts);
+    return { work: undefined, access: undefined, fencing: undefined, streams };
+  }
+  const { safeMode } = options;
+  const work = safeMode ? undefined : await openWork(options, ports, parts, signal);
+  const access = safeMode ? await startSafeNode(options, safeMode, ports, parts, signal) : work;
+  if (access === undefined) return undefined;
+  const fencing = await startFencing(options, ports, parts, access);
+  return { work, access, fencing, streams: access.streams };
+}
+
+/** Undefined on a witness and in safe mode. */
+export function runningNode(
+  name: string,
+  { system, objects }: OpenedParts,
+  { work, fencing }: OpenedNode,
+): RunningNode | undefined {
+  if (work === undefined || fencing === undefined) return undefined;
+  const { driver } = work;
+  const status = system.spawn(
+    'node-status',
+    nodeStatusActor,
+    { name, objects, driver },
+    supervision,
+  );
+  return { ...work, fencing, status };
+}
+
+/** Takes the node's addresses, and starts to register the Node. */
+async function openWork(
+  options: PeerOptions,
+  ports: PeerPorts,
+  parts: OpenedParts,
+  signal: AbortSignal,
+): Promise<Work | undefined> {
+  const { store, mesh } = parts;
+  const registration = registrationOf(ports, parts, signal);
+  const self = { name: options.name, peerId: mesh.self };
+  const place = await takePlace(registration, self);
+  await awaitFormerHolder({ view: store.view, node: self.name, peer: mesh.self }, ports, signal);
+  if (place === undefined || signal.aborted) return undefined;
+  mesh.setFacts({ nodeAddress: place.nodeAddress });
+  const podNetwork = openPodNetwork(ports);
+  // The driver may have logs for it as soon as it opens.
+  const logs = ports.pods.openLogs?.();
+  const joined = joinPods(ports.pods.createDriver(place.loopbackRange), podNetwork);
+  const { driver, images } = await shareImages(joined, ports, parts);
+  const storage = openVolumes(options, ports, parts, { driver, place });
+  const devices = openDevices(options.name, ports, parts, driver);
+  const { reserved, ...serviceNetwork } = await openServiceNetwork(ports, parts);
+  const access = openPodAccess(options.name, parts, driver);
+  const { judge } = access;
+  const node = keepNode(registration, {
+    ...self,
+    ...place,
+    zone: options.zone,
+    version: options.version,
+    labels: options.labels,
+    taints: options.taints,
+    drivers: [driver.name],
+    api: options.api.replace('https://', ''),
+    price: options.price,
+    machine: ports.machine.description,
+    localStorageBytes: await storage.disk.claimCapacityBytes(),
+    reserved,
+  });
+  return {
+    ...access,
+    ...storage,
+    ...serviceNetwork,
+    ...node,
+    place,
+    images,
+    devices,
+    logs,
+    podNetwork,
+    fronts: createFrontBoard(),
+    proxy: ports.services.createProxy?.(place.nodeAddress),
+    probe: openProbe({ node: options.name, ...place, driver, judge }, ports, parts),
+  };
+}

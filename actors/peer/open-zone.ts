@@ -1,0 +1,188 @@
+// Connects a peer to its zone: joins the mesh, and opens its replica of the Raft log and the objects in it.
+
+import {
+  NEWEST_LEVEL,
+  openZoneLog,
+  replicaProtocol,
+  snapshotsProtocol,
+} from '../../consensus/index.ts';
+import type { Proposal, ProposalJudge, ZoneLog } from '../../consensus/index.ts';
+import { createMesh } from '../../mesh/index.ts';
+import type { Mesh } from '../../mesh/index.ts';
+import { SkeinError, createActorSystem } from '../../runtime/index.ts';
+import type { ActorSystem, Clock } from '../../runtime/index.ts';
+import type { WebhookCall } from '../admission/webhooks/webhook-call.ts';
+import { createAuthorization } from '../api/authorization/authorizer.ts';
+import type { GatewayOptions } from '../api/options.ts';
+import { createExtensionMemory } from '../node/health/extension-memory.ts';
+import type { ExtensionMemory } from '../node/health/extension-memory.ts';
+import { copiesProtocol } from '../node/logs/replicas/replica-protocol.ts';
+import { createWebhookMeter } from '../node/metrics/telemetry/peer/webhook-meter.ts';
+import type { Objects } from '../objects/objects.ts';
+import type { AskService } from '../objects/routing/services/service-client.ts';
+import { parsedObjectsWithin } from '../objects/store/object-cache.ts';
+import { createObjects } from '../objects/store/object-store.ts';
+import { createSealingStore, openedTransaction } from '../objects/store/sealing/sealing-store.ts';
+import type { SecretKeyKeeping } from '../zone/pki/secret-key-distribution.ts';
+import { admitWrites } from './admitted-writes.ts';
+import { sparingFirstRelease } from './containers/first-release-streams.ts';
+import type { OpenedPeer } from './feature.ts';
+import { openFederation } from './federation/feature.ts';
+import { othersInZone, peerHealth } from './peer-health.ts';
+import type { PeerOptions } from './peer-options.ts';
+import type { OpenedParts } from './peer-parts.ts';
+import type { PeerPorts } from './peer-ports.ts';
+import { protocolAt } from './upgrade/supported-level.ts';
+
+/** What the Raft log needs of parts that are made from its own content. They are set once they exist. */
+export interface LateParts {
+  objects?: Objects;
+  judge?: ProposalJudge;
+  secretKeys?: SecretKeyKeeping | undefined;
+}
+
+export interface OpenedZone
+  extends
+    Pick<OpenedPeer, 'convert' | 'parts'>,
+    Pick<GatewayOptions, 'admission' | 'authorization'> {
+  readonly extensions: ExtensionMemory;
+  readonly webhooks: ReturnType<typeof createWebhookMeter>;
+  /** Call it after the actors have stopped. */
+  readonly close: () => Promise<void>;
+}
+
+/** Adds to `opened` how to close each part, in case a later part fails. */
+export async function openZone(
+  options: PeerOptions,
+  ports: PeerPorts,
+  known: LateParts,
+  ask: AskService,
+  opened: (() => Promise<void>)[],
+): Promise<OpenedZone> {
+  const { clock, random, log, dispatcher, processing, onFailure } = ports;
+  const peer = ports.mesh.transport.self;
+  const system = createActorSystem({ peer, clock, random, log, dispatcher, processing, onFailure });
+  opened.push(() => system.stop());
+  const mesh = await joinMesh(options, ports, system);
+  opened.push(() => mesh.stop());
+  const zoneLog = await openRaftLog(options, ports, { system, mesh }, known);
+  opened.push(() => zoneLog.close());
+  const secretKeys = ports.zoneLog.keepSecretKeys?.(zoneLog.store);
+  const store =
+    secretKeys === undefined ? zoneLog.store : createSealingStore(zoneLog.store, secretKeys);
+  known.secretKeys = secretKeys;
+  const plain = createObjects(store, parsedObjectsWithin(ports.zoneLog.memory?.bytes ?? Infinity));
+  const authorization = createAuthorization(plain.view);
+  const extensions = createExtensionMemory(clock);
+  const webhooks = createWebhookMeter();
+  const onCall = (call: WebhookCall): void => {
+    extensions.onCall(call);
+    webhooks.record(call);
+  };
+  const writing = { plain, store, authorization, ask, node: options.name };
+  const { objects, admission, convert } = admitWrites({ ...writing, ...extensions, onCall }, ports);
+  known.objects = objects;
+  const { ties, charter } = openFederation(options, ports, { mesh, store, objects });
+  opened.push(() => Promise.resolve(ties.stop()));
+  const parts = { system, mesh, ties, charter, zoneLog, store, objects, secretKeys };
+  const close = async (): Promise<void> => {
+    ties.stop();
+    await mesh.stop();
+    secretKeys?.stop();
+    await zoneLog.close();
+  };
+  return { parts, admission, authorization, convert, extensions, webhooks, close };
+}
+
+async function joinMesh(
+  options: PeerOptions,
+  ports: PeerPorts,
+  system: ActorSystem,
+): Promise<Mesh> {
+  const { clock, log } = ports;
+  const { transport, timing } = ports.mesh;
+  const anyStreams = await createMesh({
+    transport,
+    signer: ports.mesh.signer,
+    system,
+    clock,
+    log,
+    addressBook: ports.mesh.addressBook,
+    peers: options.introductions,
+    findMember: ports.mesh.findMember,
+    selfElsewhere: ports.mesh.selfElsewhere,
+    facts: {
+      name: options.name,
+      zone: options.zone,
+      labels: options.labels,
+      api: options.api,
+      version: options.version,
+      protocol: protocolAt(NEWEST_LEVEL),
+      ...(options.isWitness === true ? { isWitness: true } : { isStarting: true }),
+    },
+    protocols: [replicaProtocol, snapshotsProtocol, copiesProtocol],
+    ...ports.mesh.revocations,
+    ...(timing !== undefined && { timing }),
+  });
+  return sparingFirstRelease(anyStreams);
+}
+
+function openRaftLog(
+  options: PeerOptions,
+  ports: PeerPorts,
+  { system, mesh }: Pick<OpenedParts, 'mesh' | 'system'>,
+  known: LateParts,
+): Promise<ZoneLog> {
+  const { clock, random } = ports;
+  return openZoneLog({
+    system,
+    random,
+    clock,
+    ...ports.zoneLog,
+    domain: options.labels['topology.kubernetes.io/zone'] ?? options.name,
+    nameOf: (peer) => mesh.member(peer)?.facts.name ?? peer,
+    isFounder: options.isFounder,
+    isWitness: options.isWitness === true,
+    health: peerHealth(mesh, clock),
+    isWithdrawn: (peer) => isCordoned(known.objects, mesh.member(peer)?.facts.name),
+    judge: (proposal) =>
+      known.judge === undefined
+        ? stillOpening()
+        : known.judge(openedProposal(proposal, known.secretKeys)),
+    joinThrough: () => othersInZone(mesh, options.zone),
+  });
+}
+
+/** The error for requests that arrive in the moment between the opening of the Raft log and the rest of the peer. */
+export const stillOpening = (): SkeinError =>
+  new SkeinError('overloaded', 'the leader of the zone is still starting: ask again');
+
+/** The write guard checks Secrets as their author wrote them, before they were sealed. */
+const openedProposal = (proposal: Proposal, keys: SecretKeyKeeping | undefined): Proposal =>
+  keys === undefined
+    ? proposal
+    : { ...proposal, transaction: openedTransaction(proposal.transaction, keys) };
+
+/** How long a stopping leader waits for its successor. */
+const HAND_OVER_TIMEOUT_MS = 1_500;
+
+/** A leader that stops first transfers leadership, if another voter responds soon. */
+export async function handOver(
+  { store, handLeadershipOver }: ZoneLog,
+  clock: Clock,
+): Promise<void> {
+  if (store.status().role !== 'leader' || store.status().voters.length === 1) return;
+  await new Promise<void>((done) => {
+    const timer = clock.setTimer(HAND_OVER_TIMEOUT_MS, done);
+    const stop = store.onStatus(({ role, leader }) => {
+      if (role === 'leader' || leader === undefined) return;
+      timer.cancel();
+      stop();
+      done();
+    });
+    handLeadershipOver();
+  });
+}
+
+const isCordoned = (objects: Objects | undefined, node: string | undefined): boolean =>
+  node !== undefined && objects?.view.get('Node', '', node)?.spec?.unschedulable === true;

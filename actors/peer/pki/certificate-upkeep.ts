@@ -1,0 +1,103 @@
+// Keeps a running peer's certificates and its administrator's kubeconfig current: by time, and when the zone changes.
+
+import type { ApiServer } from '../../api/http/https-server.ts';
+import { ensureAdminKubeconfig } from '../../zone/pki/file-kubeconfig.ts';
+import type { KubeconfigPlace } from '../../zone/pki/file-kubeconfig.ts';
+import { parsePeer, peerKey, rightsOf } from '../../zone/pki/records.ts';
+import { followRotation } from '../../zone/pki/rotation/rotation-follower.ts';
+import { trustedApis } from '../../zone/pki/rotation/rotation.ts';
+import { followCharter, zoneHosts } from '../federation/api-adapters.ts';
+import { watchClock } from '../host/clock-watch.ts';
+import { tlsOf } from '../host/host-api.ts';
+import type { Prepared } from '../host/host-preparation.ts';
+import type { Peer } from '../peer.ts';
+import type { HostAdmission } from './joining.ts';
+import { keepAdministrator, keepMembership, keepServing } from './renewal.ts';
+
+export interface Upkeep {
+  readonly prepared: Prepared;
+  readonly admission: HostAdmission;
+  readonly peer: Peer;
+  readonly server: ApiServer;
+  /** Rejects if the peer ends before it is registered. */
+  readonly whenRegistered: () => Promise<void>;
+  /** Gets the functions that stop what is started here, even if the start fails halfway. */
+  readonly stops: (() => void)[];
+}
+
+/** Resolves once the peer is registered and all its certificates are valid. */
+export async function keepCertificates({
+  prepared,
+  admission,
+  peer,
+  server,
+  whenRegistered,
+  stops,
+}: Upkeep): Promise<void> {
+  const { options, clock } = prepared;
+  const { store } = peer;
+  const { cluster } = admission;
+  const renewTls = (): void => server.replaceCertificate(tlsOf(prepared, admission, peer));
+  const renewal = {
+    ...prepared,
+    admission,
+    cluster,
+    log: options.log.child({ part: 'renewal' }),
+  };
+  const renewing = [
+    keepMembership(renewal),
+    keepServing(renewal, () => [...prepared.hosts, ...zoneHosts(store.view)], renewTls),
+  ];
+  stops.push(...renewing.map(({ stop }) => stop));
+  await whenRegistered();
+  await writeKubeconfig(prepared, admission);
+  const administrator = keepAdministrator(
+    renewal,
+    () => kubeconfigPlace(prepared, admission),
+    () => {
+      const record = store.view.get(peerKey(prepared.identity.peer));
+      return record === undefined ? 'node' : rightsOf(parsePeer(record.value));
+    },
+  );
+  stops.push(administrator.stop);
+  const hurryAll = async (): Promise<boolean> => {
+    const hold = await Promise.all([...renewing, administrator].map(({ hurry }) => hurry()));
+    return hold.every(Boolean);
+  };
+  const take = async (): Promise<boolean> => {
+    renewTls();
+    await writeKubeconfig(prepared, admission);
+    return hurryAll();
+  };
+  stops.push(
+    watchClock(clock, (byMs) => {
+      options.log.warn('the clock of this machine was set', {
+        seconds: Math.round(byMs / 1_000),
+      });
+      void hurryAll();
+    }),
+  );
+  // Certificates that expired while this peer was off are renewed before it counts as ready.
+  await hurryAll();
+  stops.push(
+    followRotation({ store, self: prepared.identity.peer, clock, take }),
+    followCharter(store, () => {
+      renewTls();
+      void hurryAll();
+    }),
+  );
+}
+
+async function writeKubeconfig(prepared: Prepared, admission: HostAdmission): Promise<void> {
+  const written = await ensureAdminKubeconfig(kubeconfigPlace(prepared, admission), admission);
+  if (!written.ok) throw written.error;
+}
+
+function kubeconfigPlace(
+  { places, kept, api }: Prepared,
+  admission: HostAdmission,
+): KubeconfigPlace {
+  const { cluster, name } = kept.current();
+  const apiAuthority = trustedApis(admission.cluster());
+  return { path: places.kubeconfig, cluster, name, server: api, apiAuthority };
+}

@@ -1,0 +1,51 @@
+// The replication feature: the workload controllers, and the node lifecycle that replaces the pods of lost nodes.
+
+import { speaks } from '../../../consensus/index.ts';
+import { createUsageCollection } from '../../node/metrics/telemetry/usage-collection.ts';
+import { evictionPolicyRule } from '../../objects/replication/eviction-policy.ts';
+import { clusterKey, parseCluster } from '../../zone/pki/records.ts';
+import { publishedApis } from '../../zone/pki/rotation/rotation.ts';
+import { storageMigrationDuty } from '../../zone/replication/definitions/storage-migration-actor.ts';
+import { nodeLifecycleActor } from '../../zone/replication/node-lifecycle/node-lifecycle-actor.ts';
+import { silenceActor } from '../../zone/replication/node-lifecycle/silence-actor.ts';
+import { replicationDuties } from '../../zone/replication/replication-duties.ts';
+import type { Feature } from '../feature.ts';
+import type { PeerOptions } from '../peer-options.ts';
+import { supervision } from '../supervision.ts';
+import { evictionPolicies } from './eviction-policy-resource.ts';
+
+export const replicationFeature: Feature = {
+  duties: ({ options, ports, parts: { system, mesh, store, objects }, series, ask, convert }) => {
+    const apiAuthority = (): string | undefined => {
+      const cluster = store.view.get(clusterKey);
+      return cluster === undefined ? undefined : publishedApis(parseCluster(cluster.value));
+    };
+    return [
+      ...replicationDuties(
+        store,
+        objects,
+        createUsageCollection({ system, mesh, clock: ports.clock }),
+        apiAuthority,
+        () => speaks(store.view, 'kubernetes-slices'),
+        { series, ask },
+        options.hasControllers === false,
+      ),
+      storageMigrationDuty(objects, convert),
+    ];
+  },
+  recordRules: () => [evictionPolicyRule],
+  start: ({ options, ports, parts: { system, mesh, store, objects } }) => {
+    if (!hasNodeLifecycleCrashed(options)) {
+      const sparesForeignNodes = options.hasControllers === false;
+      const lifecycle = { store, objects, mesh, sparesForeignNodes };
+      system.spawn('node-lifecycle', nodeLifecycleActor, lifecycle, supervision);
+      const { probeKernel } = ports.mesh;
+      system.spawn('silence', silenceActor, { store, objects, mesh, probeKernel }, supervision);
+    }
+    return { resources: [evictionPolicies(store)] };
+  },
+};
+
+/** No other peer marks lost nodes while this one leads, so these actors also run in safe mode, unless they caused it. */
+const hasNodeLifecycleCrashed = ({ safeMode }: PeerOptions): boolean =>
+  /\b(node-lifecycle|silence)\b/.test(safeMode?.cause ?? '');

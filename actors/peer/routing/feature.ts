@@ -1,0 +1,62 @@
+// The routing feature: Service addresses, DNS, the pod network and network policies.
+
+import { podRangeRule } from '../../node/containers/node-status/pod-range.ts';
+import { addedRangesRule } from '../../objects/routing/added-ranges.ts';
+import { poolRule } from '../../objects/routing/address-pool.ts';
+import { networkRule } from '../../objects/routing/network-change.ts';
+import { nodeRangeRule } from '../../objects/routing/node-ranges.ts';
+import { portOrderRule } from '../../objects/routing/port-order.ts';
+import { addressRules } from '../../objects/routing/service-addresses.ts';
+import { founder, foundingRule } from '../../zone/duties/bootstrap-controller.ts';
+import { controllerDuty } from '../../zone/duties/controller-actor.ts';
+import { nameKey } from '../../zone/pki/records.ts';
+import { addressingDuties } from '../../zone/routing/addressing/addressing-duties.ts';
+import { clusterPolicyFounding } from '../../zone/routing/policies/cluster-policy-bootstrap.ts';
+import type { Feature } from '../feature.ts';
+import { networks } from './network-resource.ts';
+import { spawnPodNetwork, surveyPodNetwork } from './pod-network.ts';
+import { spawnRouting } from './services.ts';
+
+export const routingFeature: Feature = {
+  duties: ({ parts: { store, objects }, ports }) => {
+    const isMember = (node: string): boolean => store.view.get(nameKey(node)) !== undefined;
+    const members = { isMember, prefix: nameKey('') };
+    return [
+      ...addressingDuties(store, objects, members, ports.services.ownPorts),
+      controllerDuty(founder(clusterPolicyFounding, store.view), objects),
+    ];
+  },
+  recordRules: () => [
+    podRangeRule,
+    networkRule,
+    nodeRangeRule,
+    addedRangesRule,
+    poolRule,
+    portOrderRule,
+    foundingRule(clusterPolicyFounding),
+    ...addressRules,
+  ],
+  start: ({ options, ports, parts, node }) => {
+    const resources = [networks(parts)];
+    if (node === undefined) return { resources };
+    const { packets, podNetwork, rangeTrouble, podRangeTrouble } = node;
+    // Until the zone has answered, this peer's replica may be stale, so the kernel keeps its old rules.
+    void node.registered.then(packets?.rules.expect('the zone'));
+    spawnRouting(options, ports, parts, node);
+    spawnPodNetwork(options, parts, node);
+    return {
+      resources,
+      survey: async () => ({
+        ...(rangeTrouble !== undefined && { serviceRange: rangeTrouble }),
+        ...(podRangeTrouble !== undefined && { podRange: podRangeTrouble }),
+        ...(await surveyPodNetwork(podNetwork)),
+      }),
+      stop: async ({ endPods }) => {
+        packets?.close();
+        // If this peer has no nftables rules, the pod network belongs to another peer of the machine.
+        if (endPods && packets !== undefined) await podNetwork?.remove();
+        podNetwork?.links.close();
+      },
+    };
+  },
+};

@@ -1,0 +1,50 @@
+// Makes the cluster addresses of Services local on this machine, and opens its nftables rules.
+
+import { openPackets } from '../../node/routing/nftables/open-nftables.ts';
+import { troubleWithPods } from '../../objects/routing/range-choice.ts';
+import { reservedIn } from '../../objects/routing/reserved-addresses.ts';
+import { networkOf } from '../../objects/routing/zone-network.ts';
+import type { OpenedParts, Work } from '../peer-parts.ts';
+import type { PeerPorts } from '../peer-ports.ts';
+
+export type ServiceNetwork = Pick<
+  Work,
+  'hasClusterAddresses' | 'packets' | 'podRangeTrouble' | 'rangeTrouble'
+> & {
+  /** Addresses of the machine's networks that no Service may claim. */
+  readonly reserved: ReturnType<typeof reservedIn>;
+};
+
+export async function openServiceNetwork(
+  { clock, log, services }: PeerPorts,
+  { store }: OpenedParts,
+): Promise<ServiceNetwork> {
+  const network = networkOf(store.view);
+  const { openServiceRange, networksInUse } = services.clusterNetwork ?? {};
+  const [range, second] = await Promise.all(
+    openServiceRange === undefined ? [] : network.services.map(openServiceRange),
+  );
+  const used = (await networksInUse?.()) ?? [];
+  if (second?.ok === false) {
+    log.warn('Services have no addresses of the second family here', { why: second.error.message });
+  }
+  const rangeTrouble = range?.ok === false ? range.error.message : undefined;
+  if (rangeTrouble !== undefined) {
+    log.warn('pods here do not reach Services by cluster address or name', { why: rangeTrouble });
+  }
+  const openMachine = range?.ok === true ? services.clusterNetwork?.openPackets : undefined;
+  const packets =
+    openMachine && (await openPackets(openMachine, () => networkOf(store.view), clock, log));
+  const podRangeTrouble = troubleWithPods(network.pods, used);
+  if (podRangeTrouble !== undefined) {
+    log.warn('this machine does not reach all pods of others', { why: podRangeTrouble });
+  }
+  const hasClusterAddresses = range?.ok === true;
+  return {
+    hasClusterAddresses,
+    packets,
+    rangeTrouble,
+    podRangeTrouble,
+    reserved: reservedIn(used),
+  };
+}

@@ -1,0 +1,31 @@
+// The scheduling feature: the scheduler, the rebalancer, and the explanations of `skein why`.
+
+import { foundingRule } from '../../zone/duties/bootstrap-controller.ts';
+import { rebalanceDuty } from '../../zone/scheduling/rebalance/rebalance-actor.ts';
+import { rebalanceRule } from '../../zone/scheduling/rebalance/setting.ts';
+import { runtimeClassFounding } from '../../zone/scheduling/runtime-class-bootstrap.ts';
+import { schedulingDuties } from '../../zone/scheduling/scheduler-actor.ts';
+import { allocationRule } from '../../zone/write-guard/shared-records.ts';
+import type { Feature } from '../feature.ts';
+import { allocations } from './allocation-resource.ts';
+import { explanations } from './explanation-resource.ts';
+import { rebalances } from './rebalance-resource.ts';
+
+export const schedulingFeature: Feature = {
+  duties: ({ parts: { store, objects, mesh } }) => [
+    ...schedulingDuties(store, objects, mesh),
+    rebalanceDuty({ store, objects, mesh }),
+  ],
+  recordRules: ({ duties }) => [
+    allocationRule(duties),
+    rebalanceRule,
+    foundingRule(runtimeClassFounding),
+  ],
+  start: ({ parts, ports: { clock } }) => ({
+    resources: [
+      explanations({ ...parts, clock }),
+      allocations(parts),
+      rebalances({ ...parts, clock }),
+    ],
+  }),
+};

@@ -1,0 +1,62 @@
+// The storage feature: binds claims to volumes, provisions local volumes, and mounts volumes for this node's pods.
+
+import { createNodeVolumes } from '../../node/containers/volumes/node-volumes.ts';
+import { localProvisioner } from '../../node/storage/local/local-provisioner.ts';
+import { copiesRule } from '../../objects/storage/replica-decisions.ts';
+import { foundingRule } from '../../zone/duties/bootstrap-controller.ts';
+import { storageClassFounding } from '../../zone/storage/class-bootstrap.ts';
+import { replicatedClassFounding } from '../../zone/storage/replicated/class-bootstrap.ts';
+import { snapshotRule } from '../../zone/storage/snapshots/definitions-bootstrap.ts';
+import { storageDuties } from '../../zone/storage/storage-duties.ts';
+import { signersBy } from '../containers/pod-signers.ts';
+import type { Feature } from '../feature.ts';
+import type { PeerOptions } from '../peer-options.ts';
+import type { OpenedParts, Work } from '../peer-parts.ts';
+import type { PeerPorts } from '../peer-ports.ts';
+import { supervision } from '../supervision.ts';
+import { openBroughtVolumes } from './volume-attachers.ts';
+import { openCopies } from './volume-replicas.ts';
+
+export const storageFeature: Feature = {
+  duties: ({ parts }) => storageDuties(parts.store, parts.objects),
+  recordRules: ({ view }) => [
+    foundingRule(storageClassFounding),
+    foundingRule(replicatedClassFounding),
+    copiesRule(view),
+    snapshotRule,
+  ],
+  start: ({ options: { name: nodeName }, parts: { system, store, objects }, node }) => {
+    if (node === undefined) return {};
+    const { disk, volumes } = node;
+    const provisioning = { nodeName, objects, store, disk, volumes };
+    system.spawn('local-provisioner', localProvisioner, provisioning, supervision);
+    return { stop: () => volumes.close() };
+  },
+};
+
+export function openVolumes(
+  { name: nodeName }: PeerOptions,
+  ports: PeerPorts,
+  parts: OpenedParts,
+  { driver, place }: Pick<Work, 'driver' | 'place'>,
+): Pick<Work, 'disk' | 'leaveCopies' | 'volumes'> {
+  const { clock, random, log } = ports;
+  const disk = ports.pods.createVolumeDisk(driver);
+  const copies = openCopies(nodeName, ports, parts);
+  const brought = openBroughtVolumes(nodeName, ports, parts, driver, copies.bringers);
+  const { createPodKey } = ports.pods;
+  const volumes = createNodeVolumes({
+    nodeName,
+    hostIP: place.nodeAddress,
+    objects: parts.objects.view,
+    disk,
+    ...(brought !== undefined && { brought }),
+    ...(createPodKey !== undefined && { signers: signersBy(createPodKey, parts) }),
+    signToken: ports.api.accountTokens.sign,
+    isAgeing: ports.api.accountTokens.isAgeing,
+    clock,
+    random,
+    log: log.child({ part: 'volumes' }),
+  });
+  return { disk, volumes, leaveCopies: copies.leave };
+}

@@ -1,0 +1,13 @@
+// The upgrade feature: shows which format level each peer supports, and raises the zone's level.
+
+import type { Feature } from '../feature.ts';
+import { membersIn } from '../health/doctor-dependencies.ts';
+import { upgrades } from './upgrade-resource.ts';
+import { levelRule } from './upgrade.ts';
+
+export const upgradeFeature: Feature = {
+  recordRules: () => [levelRule],
+  start: ({ parts }) => ({
+    resources: [upgrades({ ...parts, members: () => membersIn(parts.store) })],
+  }),
+};
