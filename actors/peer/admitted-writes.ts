@@ -1,4 +1,4 @@
-// Puts webhooks and policies before everything that this peer writes.
+// Runs admission webhooks and policies before each write of this peer's controllers and node.
 
 import { createAdmissionChain } from '../admission/admission.ts';
 import type { Admission } from '../admission/admission.ts';
@@ -20,7 +20,7 @@ import { FOLLOWING_DUTY } from '../zone/federation/mirroring/mirror-writer.ts';
 import type { PeerPorts } from './peer-ports.ts';
 
 interface AdmittedWritesParts {
-  /** Writes without asking. */
+  /** Writes without admission. */
   readonly plain: Objects;
   readonly store: Store;
   readonly authorization: Authorization;
@@ -32,7 +32,10 @@ interface AdmittedWritesParts {
   readonly sawCertificate: SawCertificate;
 }
 
-/** The API asks webhooks and policies itself, and copies of other zones were seen there. Nobody stops the leader. */
+/**
+ * The API server runs admission itself, and mirrored objects were admitted in their home zone. The leader's writes are
+ * exempt.
+ */
 const isSeen = (behalf: Behalf): boolean =>
   behalf.type !== 'duty' || behalf.duty === FOLLOWING_DUTY;
 

@@ -1,4 +1,4 @@
-// How a peer leaves for good: drains its node, hands over its vote, ends its membership.
+// Takes a peer out of its zone permanently: drains its node, hands over its vote, ends its membership.
 //
 //   cordoned -> drained -> Node removed -> out of the zone's log -> left the mesh
 
@@ -93,7 +93,7 @@ export async function leaveZone(
     const sentence = `no other peer that runs pods is alive, of ${names}: bring one back before this one leaves`;
     return failed(new SkeinError('unavailable', sentence));
   }
-  // If the Node were registered after its removal, it would stay for ever.
+  // If the Node were registered after its removal, it would stay forever.
   const isKnown = work?.registered ?? Promise.resolve(true);
   const isLate = wait(clock, REGISTERED_MS).then(() => false);
   if (!(await Promise.race([isKnown, isLate]))) {
@@ -110,7 +110,7 @@ export async function leaveZone(
   if (why !== undefined) {
     return failed(new SkeinError('unavailable', `${why}: ask again then, or delete it`));
   }
-  // Their devices would go on without a peer that looks after them. A disk that does not answer keeps nobody here.
+  // Otherwise their DRBD devices would keep running without a peer. A disk that hangs does not block leaving.
   await Promise.race([work?.leaveCopies(), wait(clock, COPIES_MS)]);
   work?.letGo();
   const removed = await removeNode(objects, name);

@@ -1,9 +1,9 @@
-// Which duties of its zone a peer may take. Those that it leaves are taken by others, if there are any. Pure.
+// Decides which duties a peer may hold. Other peers hold the rest, if there are any. Pure.
 
 import type { DutyDefinition } from '../zone/duties/duty.ts';
 import type { PeerOptions } from './peer-options.ts';
 
-/** What a kube-apiserver does by itself, so that its clients count on it where no controller runs. */
+/** What kube-apiserver does itself, so clients rely on it even where no controller runs. */
 const OF_THE_API: ReadonlySet<string> = new Set([
   'api-availability',
   'api-endpoints',

@@ -1,4 +1,4 @@
-// Tells the zone's log which peers are alive and how long others have been dead, from the mesh's membership.
+// Gives the Raft replica the mesh's view of peer health: which peers are alive, and how long others have been dead.
 
 import type { Mesh } from '../../mesh/index.ts';
 import type { Clock } from '../../runtime/index.ts';
@@ -30,7 +30,7 @@ export function peerHealth(mesh: Pick<Mesh, 'member' | 'onMember'>, clock: Clock
   };
 }
 
-/** Those of the zone that may let this peer's replica in. */
+/** The peers of the zone that this peer's replica can ask to be added. */
 export const othersInZone = (mesh: Mesh, zone: string): string[] =>
   mesh
     .members()

@@ -26,9 +26,9 @@ import type { NodeProbe } from './health/probe/probe-run.ts';
 export interface OpenedParts {
   readonly system: ActorSystem;
   readonly mesh: Mesh;
-  /** The ways to other zones. */
+  /** The federation links to other zones. */
   readonly ties: Ties;
-  /** Changes what the zones have agreed on. */
+  /** Changes the charter. */
   readonly charter: CharterDesk;
   readonly zoneLog: ZoneLog;
   readonly store: Store;
@@ -47,11 +47,11 @@ export interface PeerParts extends OpenedParts {
 export interface Work extends KeptNode {
   readonly place: NodePlace;
   readonly driver: ContainerDriver;
-  /** Undefined where pods have no images, or nobody can read them. */
+  /** Undefined if pods have no images, or the engine's content cannot be read. */
   readonly images: SharedImages | undefined;
   readonly disk: VolumeDisk;
   readonly volumes: NodeVolumes;
-  /** Takes away this machine's copies of replicated volumes, once another one has their data. */
+  /** Removes this machine's volume replicas, once another machine has their data. */
   readonly leaveCopies: () => Promise<Result<void>>;
   readonly devices: NodeDevices | undefined;
   /** Undefined where pods have no logs. */
@@ -59,19 +59,19 @@ export interface Work extends KeptNode {
   readonly fronts: FrontBoard;
   /** This peer's rules in the kernel. Absent where Services pass through this process. */
   readonly packets: OpenedPackets | undefined;
-  /** Answers HTTP requests from outside; undefined where nothing does. */
+  /** The ingress proxy; undefined if the machine has none. */
   readonly proxy: HttpProxy | undefined;
   /** Whether this node serves the cluster addresses of Services. */
   readonly hasClusterAddresses: boolean;
   /** Why the cluster addresses of Services do not work here, if they should. */
   readonly rangeTrouble: string | undefined;
-  /** Which network of this machine is in the way of pods elsewhere. */
+  /** Describes a network of this machine that overlaps the pod addresses of other machines. */
   readonly podRangeTrouble: string | undefined;
   readonly streams: ReturnType<typeof createPodStreams>;
   readonly runningPods: RunningPods;
-  /** Which pods may reach which, where this peer forwards. */
+  /** Evaluates network policies for connections that this peer forwards in userspace. */
   readonly judge: PolicyJudge;
-  /** Undefined where no machine is real. */
+  /** Undefined in the simulator. */
   readonly probe: NodeProbe | undefined;
   /** Undefined where pods are processes. */
   readonly podNetwork: WorkingPodNetwork | undefined;

@@ -68,11 +68,11 @@ export interface PeerPorts {
   readonly zoneLog: ZoneLogPorts;
   readonly machine: MachinePorts;
   readonly pods: PodPorts;
-  /** What it takes to keep series of this machine and its pods. Absent where none are kept. */
+  /** The dependencies for storing time series of this machine and its pods. Absent if none are stored. */
   readonly metrics?: MetricsPorts;
   readonly services: ServicePorts;
   readonly api: ApiPorts;
-  /** Called for every actor that failed for good. The peer must end then. */
+  /** Called for every actor that failed permanently. The peer must end then. */
   readonly onFailure: (path: string, error: Error) => void;
 }
 
@@ -84,9 +84,9 @@ export interface MeshPorts {
   readonly addressBook: AddressBook;
   readonly probeKernel: ProbeKernel;
   readonly timing?: MeshTiming;
-  /** Where a person said that a member is. */
+  /** Finds a member at the address that the operator gave. */
   readonly findMember?: FindMember;
-  /** Told where else this peer is said to be by its own word. */
+  /** Called with other addresses that a claim with this peer's signature names. */
   readonly selfElsewhere?: (addresses: readonly string[]) => void;
   /** Links to peers of other zones. Absent where none can be reached. */
   readonly guests?: GuestTransport;
@@ -107,9 +107,9 @@ export interface ZoneLogPorts {
   readonly snapshotFloorBytes?: number;
   /** The memory for the log and its state. Default: unlimited. */
   readonly memory?: ZoneMemory;
-  /** Keeps the keys with which Secrets are sealed. Without it they are stored as they are. */
+  /** Manages the keys that encrypt Secrets. Without it they are stored unencrypted. */
   readonly keepSecretKeys?: (store: Store) => SecretKeyKeeping;
-  /** Awaited before a log that seems to be an old copy is given up; rejects when this peer has to end instead. */
+  /** Awaited before a Raft log that seems to be a stale copy is discarded. Rejects if this peer has to end instead. */
   readonly beforeSetAside?: () => Promise<void>;
 }
 
@@ -142,40 +142,40 @@ export interface PodPorts {
   /** Makes the keys of pods that want certificates. */
   readonly createPodKey?: Signers['createKey'];
   readonly createProber: (driver: ContainerDriver) => Prober;
-  /** The drivers of devices on this machine, and what is remembered of their work; absent when none can be here. */
+  /** The device drivers of this machine, and the records of what they prepared. Absent if there can be none. */
   readonly openDevices?: () => Pick<NodeDevicesOptions, 'plugins' | 'records'>;
-  /** Remembers what this machine has brought for its pods. Absent where volumes are only directories. */
+  /** Records the volumes that this machine has attached for its pods. Absent where volumes are only directories. */
   readonly broughtVolumes?: MachineRecords<BroughtRecord>;
-  /** Mounts what this driver's pods find elsewhere. */
+  /** Mounts network and block volumes for this driver's pods. */
   readonly createVolumeMounts?: (driver: ContainerDriver) => VolumeMounts;
-  /** Reaches disks of iSCSI targets. Absent where no machine is real. */
+  /** Logs in to iSCSI targets. Absent in the simulator. */
   readonly iscsiDisks?: IscsiDisks;
-  /** Keeps copies of replicated volumes. Absent where no machine is real. */
+  /** The DRBD devices of replicated volumes. Absent without a real machine. */
   readonly copies?: CopyDevices;
-  /** The storage drivers on this machine. Absent where nobody looks for any. */
+  /** The CSI drivers on this machine. Absent if the peer does not look for any. */
   readonly openStorageDrivers?: () => CsiDirectory;
   /** The machine's present DNS configuration. If absent, it is not known, and pods get what their engine chooses. */
   readonly dns?: () => DnsConfig;
-  /** A network of pods with those of other machines. Absent where there can be none, or others take care of it. */
+  /** Opens the pod network between machines. Absent if there can be none, or another CNI plugin provides it. */
   readonly openNetwork?: () => MachinePodNetwork;
-  /** What it takes to share images with other peers. Absent where pods have none. */
+  /** The dependencies for sharing images with other peers. Absent if pods have no images. */
   readonly images?: ImagePorts;
   /** The logs of pods on this machine's disk. Absent where there are none to search. */
   readonly openLogs?: () => LogArchive;
   /** Manifests of pods that run here regardless of the zone. */
   readonly staticPods?: StaticPodSource;
-  /** For `skein doctor --probe`. Absent where no machine is real. */
+  /** For `skein doctor --probe`. Absent in the simulator. */
   readonly probe?: ProbeMachine;
   /** Absent if containers get no files except their volumes. */
   readonly files?: PodFiles;
 }
 
-/** Where series are kept, and how what they tell is measured. */
+/** Where time series are stored, and how their values are measured. */
 export interface MetricsPorts {
   readonly disk: Disk;
   readonly directory: string;
   readonly budgetBytes: number;
-  /** Asks pods for their metrics. */
+  /** Scrapes the metrics of pods. */
   readonly scrape: Scrape;
   readonly measureMachine: OwnExportsParts['measureMachine'];
   readonly measureClaims: OwnExportsParts['measureClaims'];
@@ -197,7 +197,7 @@ export interface ServicePorts {
   /** The machine's address, if its pods have a network of their own. */
   readonly machineAddress?: string;
   readonly claimAddress: (nodeAddress: string) => Promise<boolean>;
-  /** Makes what answers HTTP requests from outside. Absent where nothing does. */
+  /** Creates the ingress proxy. Absent if the machine has none. */
   readonly createProxy?: (nodeAddress: string) => HttpProxy;
 }
 
@@ -209,9 +209,9 @@ export interface ClusterNetwork extends Pick<DnsOptions, 'sockets' | 'resolvers'
   readonly openServiceRange: OpenServiceRange;
   /** Absent where Services always pass through this process. */
   readonly openPackets?: OpenMachinePackets;
-  /** Takes addresses of load balancers. */
+  /** Claims and announces load balancer addresses. */
   readonly announcer: AddressAnnouncer;
-  /** What this machine has of networks, and whom it talks to. */
+  /** The networks of this machine, and the remote addresses that it is connected to. */
   readonly networksInUse: () => Promise<readonly UsedNetwork[]>;
 }
 
@@ -222,7 +222,7 @@ export interface ApiPorts {
   readonly accountTokens: GatewayOptions['accountTokens'];
   /** Signs certificates for users. Absent if there is no certificate authority. */
   readonly certificates?: CertificateSigner;
-  /** Makes the keys that API servers of users trust. Absent where nobody has such servers. */
+  /** Creates the front-proxy keys that extension API servers trust. Absent where there are no such servers. */
   readonly frontProxyKeys?: MakeFrontProxyKeys;
   /** Asks webhooks outside the cluster. Default: by HTTPS. */
   readonly askUrl?: AskUrl;
@@ -233,8 +233,8 @@ export interface ApiPorts {
   readonly audit?: GatewayOptions['audit'];
   /** Orders certificates for Ingresses. Absent where no authority can be reached. */
   readonly acme?: AcmeClient;
-  /** Tells receivers of alerts. Absent where nobody can be told. */
+  /** Sends notifications to alert receivers. Absent if none can be reached. */
   readonly tellReceiver?: TellReceiver;
-  /** Creates Skein's own resources from the parts that exist before the API. */
+  /** Creates the API resources that need the machine's keys or credentials. */
   readonly extras: (parts: PeerParts) => GatewayOptions['extras'];
 }

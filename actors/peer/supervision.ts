@@ -1,4 +1,4 @@
-// What happens to parts of a peer that fail.
+// The restart policy for the actors of a peer.
 
 /** A failed part is restarted at most five times a minute. After that, the whole peer ends. */
 export const supervision = {

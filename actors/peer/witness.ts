@@ -1,4 +1,4 @@
-// What a witness does instead of work: it waits to be let in, and reaches pods on other nodes.
+// What a witness has instead of a node: it waits to be admitted, and opens streams to pods on other nodes.
 
 import { createPodStreams } from '../node/containers/streams/mesh-pod-streams.ts';
 import type { PodStreams } from '../objects/containers/pod-streams.ts';
@@ -7,7 +7,7 @@ import type { OpenedParts } from './peer-parts.ts';
 import type { PeerOptions } from './peer-options.ts';
 import type { PeerPorts } from './peer-ports.ts';
 
-/** How long a witness waits for an answer of its zone before it asks again. */
+/** The timeout of each attempt to reach the zone. */
 const KNOCK_MS = 2_000;
 const KNOCK_AGAIN_MS = 250;
 

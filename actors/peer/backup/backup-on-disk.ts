@@ -1,4 +1,4 @@
-// What the command line does with the file of a backup.
+// Reads and verifies backup files, for the command line.
 
 import { withoutWildcards } from '../../../mesh/index.ts';
 import { nodeDisk, readValues } from '../../../consensus/index.ts';
@@ -24,8 +24,8 @@ import { asNew, inOrder, isReturned } from './restored-objects.ts';
 export const readBackupLabel = (path: string): Promise<BackupLabel> => readLabel(nodeDisk(), path);
 
 /**
- * Reads all of it, to see whether it opens and is whole. Errors: those of `readBackupLabel`, and unauthorized for a wrong
- * passphrase.
+ * Reads the whole file, to verify that it decrypts and is complete. Errors: those of `readBackupLabel`, and
+ * unauthorized for a wrong passphrase.
  */
 export async function checkBackup(path: string, passphrase: string): Promise<BackupManifest> {
   const { manifest, state, close } = await openBackup<BackupManifest>(nodeDisk(), path, passphrase);
@@ -58,7 +58,7 @@ export async function homeNamespacesIn(
   }
 }
 
-/** What the file of a volume says of it. */
+/** The manifest in the backup file of a volume. */
 export interface VolumeManifest {
   readonly namespace: string;
   readonly claim: string;
@@ -75,7 +75,7 @@ export const sealVolume = (
 export const openVolume = (path: string, passphrase: string): Promise<OpenBackup<VolumeManifest>> =>
   openBackup<VolumeManifest>(nodeDisk(), path, passphrase);
 
-/** Reads all of it, to see whether it opens and is whole. */
+/** Reads the whole file, to verify that it decrypts and is complete. */
 export async function checkVolume(path: string, passphrase: string): Promise<void> {
   const { state, close } = await openVolume(path, passphrase);
   try {
@@ -85,15 +85,15 @@ export async function checkVolume(path: string, passphrase: string): Promise<voi
   }
 }
 
-/** Everything of a namespace, or only these objects of it; those without a namespace are found as well. */
+/** Selects all objects of a namespace, or only the named ones. Cluster-scoped objects are found too. */
 export interface BackupChoice {
   readonly namespace: string;
   readonly named?: readonly { readonly kind: string; readonly name: string }[] | undefined;
 }
 
 /**
- * The objects as manifests of new ones, in the order in which to create them. Of a whole namespace, those that a
- * controller makes are left to it. Errors: those of `checkBackup`.
+ * Returns the objects as manifests, in the order in which to create them. For a whole namespace, objects that a
+ * controller creates are left out. Errors: those of `checkBackup`.
  */
 export async function objectsIn(
   path: string,

@@ -1,4 +1,4 @@
-// A backup as an API resource: creating one answers with its bytes.
+// A backup as an API resource: the response to a create is the backup's bytes.
 
 import { failed, ok } from '../../../runtime/index.ts';
 import type { Logger } from '../../../runtime/index.ts';
@@ -9,9 +9,9 @@ import { takeBackup } from './backup-source.ts';
 import type { BackupSource } from './backup-source.ts';
 import { refuse } from '../resources/extra-replies.ts';
 
-/** Each keeps what changes meanwhile in memory until its reader has all of it. */
+/** Each backup holds the changes made meanwhile in memory, until the client has read all of it. */
 const AT_ONCE_LIMIT = 2;
-/** A reader that takes nothing for this long is cut off. */
+/** A client that reads nothing for this long is disconnected. */
 const UNREAD_MS = 60_000;
 
 export interface BackupPorts extends BackupSource {

@@ -1,4 +1,4 @@
-// Gathers what a backup contains: the state of the zone at one moment, and what is needed to found it again.
+// Collects the content of a backup: a snapshot of the zone's state, and the keys that are needed to restore the zone.
 
 import type { Mesh } from '../../../mesh/index.ts';
 import { currentAddresses } from '../../zone/federation/charter/own-entry.ts';
@@ -28,11 +28,11 @@ import type { OpenedParts } from '../peer-parts.ts';
 /** What a backup contains beside the state, encrypted like it. */
 export interface BackupManifest {
   readonly cluster: ClusterRecord;
-  /** The keys that let peers in and sign certificates, in base64. */
+  /** The keys that admit peers and sign certificates, in base64. */
   readonly authority: string;
-  /** The keys that open Secrets, in base64. */
+  /** The keys that decrypt Secrets, in base64. */
   readonly secretKeys?: readonly { readonly id: string; readonly key: string }[];
-  /** The term of the zone's log. */
+  /** The Raft term. */
   readonly term: number;
   /** The members at that time. */
   readonly peers: readonly { readonly name: string; readonly addresses: readonly string[] }[];
@@ -43,12 +43,12 @@ export interface BackupManifest {
 export interface BackupSource {
   readonly parts: Pick<OpenedParts, 'store' | 'objects' | 'zoneLog' | 'secretKeys' | 'mesh'>;
   readonly zone: string;
-  /** While this peer holds it. */
+  /** Undefined unless this peer holds the authority. */
   readonly authority: () => Authority | undefined;
   readonly clock: Clock;
 }
 
-/** How long the peer may take to learn what was agreed before the request. */
+/** The timeout for catching up with the writes that were committed before the request. */
 const BARRIER_MS = 5_000;
 
 export interface Backup {
@@ -57,7 +57,7 @@ export interface Backup {
   readonly bytes: AsyncIterable<Uint8Array>;
 }
 
-/** Errors: unavailable (no quorum, or this peer does not hold the authority), invalid (the lock). */
+/** Errors: unavailable (no quorum, or this peer does not hold the authority), invalid (the encryption key). */
 export async function takeBackup(
   { parts, zone, authority, clock }: BackupSource,
   lock: BackupLock,
@@ -68,7 +68,7 @@ export async function takeBackup(
   const held = authority();
   const cluster = store.view.get(clusterKey);
   if (held === undefined || cluster === undefined) return failed(withoutAuthority());
-  // All of this is read in one turn, so that it is one moment.
+  // Everything is read in one turn of the event loop, so it is consistent.
   const manifest: BackupManifest = {
     cluster: parseCluster(cluster.value),
     authority: base64(encodeAuthority(held)),
@@ -86,7 +86,7 @@ export async function takeBackup(
   return ok({ label, bytes: writeBackup(label, lock, manifest, zoneLog.snapshot()) });
 }
 
-/** The keys that open the Secrets of a backup, which has them as they are sealed in the log. */
+/** The keys that decrypt the Secrets of a backup, which contains them encrypted as in the store. */
 export const secretKeysIn = ({ secretKeys = [] }: BackupManifest): readonly SecretKey[] =>
   secretKeys.map(({ id, key }) => ({ id, key: Buffer.from(key, 'base64') }));
 

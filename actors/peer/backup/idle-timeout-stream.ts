@@ -1,13 +1,13 @@
-// A stream that ends when nobody reads it: what it is made of takes memory for as long as it lasts.
+// A stream with an idle timeout: its source holds memory, so it ends when nobody reads it.
 
 import { Readable } from 'node:stream';
 import type { Clock, Timer } from '../../../runtime/index.ts';
 import { SkeinError } from '../../../runtime/index.ts';
 
-/** The most that is handed over at once, so that a slow reader is seen to go on. */
+/** The largest chunk, so that the progress of a slow reader can be seen. */
 const PIECE_BYTES = 64 * 1024;
 
-/** Fails with `timeout` when a piece is not taken within `limitMs`. */
+/** Fails with `timeout` if a chunk is not read within `limitMs`. */
 export function attendedStream(
   source: AsyncIterable<Uint8Array>,
   clock: Clock,

@@ -1,4 +1,4 @@
-// Founds a zone again from a backup, with this machine as its first peer.
+// Restores a zone from a backup, with this machine as its first peer.
 //
 //   backup, checked to its end --> log of the new zone --> credentials: from here on this is a member
 //                  any error or crash before: as if nothing had been done
@@ -25,7 +25,7 @@ import { hostLabel } from '../host/host-machine.ts';
 import type { HostOptions } from '../host/host-options.ts';
 
 interface RestorationWish {
-  /** Of the credentials. */
+  /** The path of the credentials file. */
   readonly path: string;
   readonly logDirectory: string;
   readonly identity: Identity;
@@ -39,7 +39,7 @@ interface RestorationWish {
   readonly log: Logger;
 }
 
-/** Tells one backup from another. */
+/** Identifies a backup. */
 const nameOf = ({ cluster, createdAt }: BackupLabel): string => `${cluster} ${createdAt}`;
 
 /**
@@ -115,8 +115,8 @@ function authorityIn({ authority }: BackupManifest): Authority {
 }
 
 /**
- * A service is started with the same words each time, so a peer that was restored from this backup goes on, even if the
- * file is gone. Rejects with conflict for any other member.
+ * A service is always started with the same arguments, so a peer that was restored from this backup starts normally,
+ * even if the file is gone. Rejects with conflict for any other member.
  */
 export async function assertRestored({ restored, name, cluster }: Credentials, file: string) {
   if (restored !== undefined) {

@@ -1,4 +1,4 @@
-// Brings objects of a backup into a form in which they can be created again in a cluster that goes on. Pure.
+// Turns the objects of a backup into manifests that can be created in a running cluster. Pure.
 //
 // Whatever only the server decides is left out, and so are bonds to what is gone: nodes, volumes and owners.
 
@@ -10,10 +10,10 @@ import { isMirror } from '../../kinds/pod/mirror-pod.ts';
 import { isEnding } from '../../objects/finalizers.ts';
 import { unbound } from '../../objects/storage/volume-claims.ts';
 
-/** Others make these, or they tell what is over. */
+/** Controllers create these kinds, or they describe the past. */
 const NEVER: ReadonlySet<KindId> = new Set(['Event', 'EndpointSlice', 'Endpoints']);
 
-/** What others need is created first, and what needs others last. */
+/** Dependencies are created first, and their dependents last. */
 const FIRST: readonly KindId[] = [
   'Namespace',
   'ServiceAccount',
@@ -28,7 +28,7 @@ export interface BackedUpObject {
   readonly object: KubernetesObject;
 }
 
-/** Whether it is brought back with its namespace: not if a controller makes it, or if it was about to end. */
+/** Whether the object is restored with its namespace: not if a controller creates it, or if it was being deleted. */
 export const isReturned = ({ key, object }: BackedUpObject): boolean =>
   !NEVER.has(key.kind) &&
   controllerOf(object) === undefined &&
@@ -73,19 +73,19 @@ function bare(kind: KindId, object: KubernetesObject): KubernetesObject {
   }
 }
 
-/** No pod can be created with the containers that somebody added to look into it. */
+/** A pod cannot be created with ephemeral containers. */
 function withoutNode(pod: Pod): Pod {
   const { nodeName: _node, ephemeralContainers: _added, ...spec } = pod.spec!;
   return { ...pod, spec };
 }
 
-/** Another Service may have its address by now. Its node ports stay, since people outside know them. */
+/** Another Service may have the cluster IP by now. Node ports stay, because external clients know them. */
 function withoutAddress(service: Service): Service {
   const { clusterIP, clusterIPs: _all, healthCheckNodePort: _port, ...spec } = service.spec ?? {};
   return { ...service, spec: { ...spec, ...(clusterIP === 'None' && { clusterIP }) } };
 }
 
-/** A Job gets a selector for its own uid, unless its maker chose one. */
+/** A Job gets a generated selector for its uid, unless the selector was set manually. */
 function withoutSelector(job: Job): Job {
   const { selector: _selector, ...spec } = job.spec!;
   if (spec.manualSelector === true) return job;

@@ -35,7 +35,7 @@ export function backupSchedules({ store, clock }: SchedulePorts): ExtraResource 
     return [{ kind, apiVersion, metadata, spec, status: { ...times, ...told } }];
   };
 
-  /** What came of an earlier schedule goes with it. */
+  /** The status of an earlier schedule is deleted with it. */
   const write = async (schedule: Operation, { behalf }: ExtraRequest) => {
     const keys = [scheduleKey, reportKey];
     const compare = keys.map((key) => {

@@ -1,4 +1,4 @@
-// What the backup duty needs of its peer: the state of the zone, and the files of claims from any node.
+// The dependencies of the backup duty: the state of the zone, and the files of claims from any node.
 
 import { addAbortSignal } from 'node:stream';
 import { randomUuid, SkeinError, wait } from '../../../runtime/index.ts';
@@ -62,7 +62,7 @@ async function* readClaim(
 ): AsyncGenerator<Uint8Array> {
   const { view } = options.parts.objects;
   const { namespace = '', name = '', uid = '' } = reading.claim.metadata ?? {};
-  // Always the same name, so that the next attempt removes the holder of a peer that died.
+  // The name is fixed, so that the next attempt removes a holder pod that a dead peer left behind.
   const holder = `skein-holds-${hash32(uid).toString(16)}`;
   const user = view
     .list('Pod', namespace)

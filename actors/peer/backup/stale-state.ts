@@ -1,4 +1,4 @@
-// What a zone lets go of when it is founded again on new machines: all that belonged to the old ones. Pure.
+// Removes from a restored zone all state that belonged to its old machines. Pure.
 //
 //   records   members ended, their names, seats, keys, room for pods, addresses and locks free
 //   Nodes     gone, and the Events that they told
@@ -35,7 +35,7 @@ import {
 import type { PeerRecord } from '../../zone/pki/records.ts';
 import { DUTY_PREFIX } from '../../zone/duties/duty.ts';
 
-/** Everything below these belongs to a machine. */
+/** All keys with these prefixes belong to a machine. */
 const OF_MACHINES: readonly string[] = [
   nameKey(''),
   authorityPrefix,
@@ -46,11 +46,11 @@ const OF_MACHINES: readonly string[] = [
   nodeRangeKey(''),
   DUTY_PREFIX,
   storePrefix('Node'),
-  // Each is counted on only by the node that told it first.
+  // Only the node that reported an Event updates its count.
   storePrefix('Event'),
 ];
 
-/** Each list is one transaction; all of them are applied before anybody sees the state. */
+/** Each list is one transaction. All are applied before the state is served. */
 export function* lettingGo(
   view: StoreView,
   nowMs: number,
@@ -102,7 +102,7 @@ function withoutNode(kv: KeyValue, nowMs: number): readonly Operation[] {
   return [put('Pod', kv, write.object)];
 }
 
-/** Nobody would make this pod again, so it is kept and starts anew. */
+/** No controller would recreate this pod, so it is kept and scheduled again. */
 function waiting(pod: Pod): Pod {
   const { nodeName: _gone, ...spec } = pod.spec!;
   const { qosClass } = pod.status ?? {};
@@ -113,7 +113,7 @@ function waiting(pod: Pod): Pod {
   };
 }
 
-/** A pod that a finalizer keeps has ended as one whose node is gone. */
+/** A pod that a finalizer keeps is marked like a pod whose node is gone. */
 function disrupted(pod: Pod, nowMs: number): Pod {
   if (!isPodLive(pod)) return pod;
   const condition = {

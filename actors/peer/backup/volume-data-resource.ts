@@ -1,4 +1,4 @@
-// The data of a volume as an API resource: all its files as one stream, or pieces of such a stream to fill it.
+// The data of a volume as an API resource: reads all files as one tar stream, or writes chunks of such a stream.
 //
 // A pod must have the volume, because that brings it to a machine, and that machine's peer answers.
 
@@ -30,10 +30,10 @@ const spec = z.object({
   volume: z.string(),
   /** Freezes the containers that use the volume while it is read. */
   freeze: z.boolean().default(false),
-  /** Absent to read all of it. */
+  /** Absent for a read. */
   piece: z
     .object({
-      /** Where in the stream it begins. */
+      /** The chunk's offset in the stream. */
       offset: z.number().int().min(0),
       /** In base64. */
       data: z.string(),

@@ -1,4 +1,5 @@
-// Chooses how pods run on this machine: with its container engine if one answers, else or on request as processes.
+// Chooses the container driver of this machine: the container engine if one responds, otherwise or on request
+// processes.
 //
 //   1. the driver given as an option
 //   2. the driver used before, because its pods are still there
@@ -48,7 +49,7 @@ export interface DriversPlace {
   /** The sockets on which engines may listen. Default: the usual ones. */
   readonly sockets?: readonly string[];
   readonly places: { readonly pods: string; readonly engine: string; readonly drivers: string };
-  /** Where logs go that are no longer needed. Default: they are deleted. */
+  /** Receives the logs of removed containers. Default: they are deleted. */
   readonly logInbox?: LogInbox | undefined;
 }
 
@@ -68,7 +69,7 @@ export async function hostDrivers(asked: Asked, place: DriversPlace): Promise<Ho
   }
   if (JSON.stringify(choice) !== JSON.stringify(before)) {
     const written = writePrivateFile(place.places.drivers, `${JSON.stringify(choice)}\n`);
-    // If the pods run as before, a failed write is ignored, so that a peer can also start when its disk is full.
+    // If the drivers are unchanged, a failed write is ignored, so that a peer can also start when its disk is full.
     await (wayOf(choice) === wayOf(before) ? written.catch(() => undefined) : written);
   }
   const makers = await Promise.all(choice.drivers.map((name) => makerOf(name, choice, log, place)));

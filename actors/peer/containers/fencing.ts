@@ -16,9 +16,9 @@ import type { OpenedParts, Work } from '../peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
 import { supervision } from '../supervision.ts';
 
-/** A peer that stops is started again, as by an upgrade, or replacements of its pods start after this. */
+/** If a stopped peer has not returned after this time, as it does in an upgrade, replacements of its pods start. */
 const RETURN_TIMEOUT_MS = 30_000;
-/** A mesh that failed tells nobody. */
+/** If the mesh has failed, the last facts are never sent. */
 const FAREWELL_TIMEOUT_MS = 500;
 /** Without a quorum, the zone neither grants nor releases a lease. */
 const LEASE_TIMEOUT_MS = 3_000;

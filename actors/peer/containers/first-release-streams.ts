@@ -1,4 +1,4 @@
-// Spares peers of the first release the streams that they do not know: such a peer ends when it gets one.
+// Keeps unknown stream protocols away from peers of 0.1.0, which crash when they receive one.
 
 import { FIRST_LEVEL } from '../../../consensus/index.ts';
 import type { Mesh, NodeFacts } from '../../../mesh/index.ts';
@@ -18,7 +18,10 @@ function refusalOf(facts: NodeFacts, protocol: string): SkeinError | undefined {
   return new SkeinError('unsupported', why, { protocol });
 }
 
-/** The same mesh, whose `openStream` fails with unsupported for them, and with unavailable while a version is unknown. */
+/**
+ * Wraps a mesh so that `openStream` fails with unsupported for such peers, and with unavailable while a peer's version
+ * is unknown.
+ */
 export const sparingFirstRelease = <M extends Pick<Mesh, 'member' | 'openStream'>>(mesh: M): M => ({
   ...mesh,
   openStream: (to: string, protocol: string, header: unknown) => {

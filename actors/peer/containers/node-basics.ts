@@ -1,4 +1,4 @@
-// What a node needs both at work and in safe mode: the options of its registration, and streams to its pods.
+// What a node needs both normally and in safe mode: the options of its registration, and streams to its pods.
 
 import type { ContainerDriver } from '../../node/containers/driver/container-driver.ts';
 import type { RegistrationOptions } from '../../node/containers/node-status/node-registration.ts';

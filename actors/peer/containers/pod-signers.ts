@@ -1,4 +1,4 @@
-// Puts together how this node asks signers for the certificates of its pods.
+// Connects this node to the signers that issue certificates for its pods.
 
 import { speaks } from '../../../consensus/index.ts';
 import { failed, SkeinError } from '../../../runtime/index.ts';

@@ -1,4 +1,4 @@
-// An acceptance as an API resource: a person lets the copies go that the home of a namespace does not have any more.
+// The API resource behind `skein zones accept`: deletes mirrored objects that no longer exist in the home zone.
 
 import { ok } from '../../../runtime/index.ts';
 import type { Store } from '../../../consensus/index.ts';

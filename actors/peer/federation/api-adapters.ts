@@ -1,4 +1,4 @@
-// What this machine's API has to do with other zones: it leads there, knows their users, and has a name of its zone.
+// Connects this machine's API server to other zones: proxying to them, trusting their users, and the zone's TLS name.
 
 import type { Duplex } from 'node:stream';
 import type { Store, StoreView } from '../../../consensus/index.ts';
@@ -12,10 +12,10 @@ import { apiAddressOf, networkOf } from '../../objects/routing/zone-network.ts';
 import { passTo } from '../../objects/federation/cross-zone-connection.ts';
 import { serverNameOf } from '../../objects/federation/server-names.ts';
 
-/** A client waits 10 s for the handshake, which comes after this. */
+/** Clients wait 10 s for the TLS handshake, which follows this connection. */
 const PASSAGE_MS = 5_000;
 
-/** The authorities of the APIs of all other zones, PEM by zone. */
+/** The API certificate authorities of all other zones, as PEM by zone. */
 export function guestAuthorities(view: Pick<StoreView, 'get'>): ReadonlyMap<string, string> {
   const self = ownZone(view);
   const others = Object.entries(charterOf(view)?.zones ?? {}).filter(
@@ -24,7 +24,7 @@ export function guestAuthorities(view: Pick<StoreView, 'get'>): ReadonlyMap<stri
   return new Map(others.map(([zone, { apiAuthority }]) => [zone, apiAuthority]));
 }
 
-/** What every API of this zone is called, for certificates: its address for containers, and its name for other zones. */
+/** The names of this zone's API for certificates: its cluster IP, and the name that other zones use. */
 export function zoneHosts(view: Pick<StoreView, 'get'>): readonly string[] {
   const self = ownZone(view);
   const names = self === undefined ? [] : [serverNameOf(self)];
@@ -36,7 +36,9 @@ export const waysToApis = (ties: Ties, clock: Clock): OtherZones => ({
   open: (zone) => passTo(ties, clock, { zone, passage: { to: 'api' }, withinMs: PASSAGE_MS }),
 });
 
-/** Calls `changed` when zones came or went, or this one got its name. Returns a function that stops it. */
+/**
+ * Calls `changed` when a zone is added or removed, or this zone gets its name. Returns a function that stops watching.
+ */
 export function followCharter(store: Store, changed: () => void): () => void {
   const stops = [charterKey, ownZoneKey].map((key) =>
     watchAlways(store, key, `${key}\0`, { events: changed, skipped: changed }),
@@ -44,7 +46,7 @@ export function followCharter(store: Store, changed: () => void): () => void {
   return () => stops.forEach((stop) => stop());
 }
 
-/** Connects to this machine's own API, for a guest; undefined while that does not listen. */
+/** Connects to this machine's API server for a client in another zone. Undefined while the server is not listening. */
 export async function enterApi(api: string): Promise<Duplex | undefined> {
   const { hostname, port } = new URL(api);
   const opened = await dial(hostname.replace(/^\[|\]$/g, ''), Number(port));

@@ -1,4 +1,4 @@
-// What this zone would run for a shared workload, as its scheduler sees it from this peer's replica.
+// Computes this zone's capacity offer for a spread workload, with the scheduler's view of this peer's replica.
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { isPodActive } from '../../kinds/pod/pod-status.ts';
@@ -10,10 +10,10 @@ import { offerFor } from '../../zone/scheduling/capacity-offer.ts';
 import { pictureOf } from '../scheduling/cluster-snapshot.ts';
 import type { PictureParts } from '../scheduling/cluster-snapshot.ts';
 
-/** Many questions come at once when a whole application is applied, and are answered from one picture. */
+/** Applying a whole application causes many requests at once, so one snapshot serves them all. */
 const PICTURE_MS = 1_000;
 
-/** The template may come from another zone; one that makes no sense makes it throw. */
+/** The template may come from another zone. The returned function throws if it is malformed. */
 export function createOffers(parts: PictureParts): (question: OfferQuestion) => Offer {
   const { clock, objects } = parts;
   let last: { readonly picture: ClusterView; readonly atMs: number } | undefined;

@@ -1,4 +1,4 @@
-// Emptying a zone as an API resource, named like the zone: what would move, doing it, and opening the zone again.
+// The evacuation of a zone as an API resource, named like the zone: preview it, start it, and reopen the zone.
 
 import type { Store } from '../../../consensus/index.ts';
 import type { Ties } from '../../../mesh/index.ts';
@@ -20,7 +20,7 @@ export interface EvacuationParts {
   readonly charter: Pick<CharterDesk, 'change'>;
 }
 
-/** The most pods that an answer names. */
+/** The most pods that a response lists. */
 const STAYING_LIMIT = 100;
 
 export function evacuations({ store, objects, ties, charter }: EvacuationParts): ExtraResource {
@@ -76,7 +76,7 @@ export function evacuations({ store, objects, ties, charter }: EvacuationParts):
 
 const nobody = (zone: string): string => `no zone is named "${zone}": skein zones lists them`;
 
-/** The last open zone stays open: its copies would have nowhere to go. */
+/** The last open zone cannot be evacuated, because its replicas would have nowhere to go. */
 export function withDrained(charter: Charter, zone: string, isDrained: boolean): Result<Charter> {
   const entry = charter.zones[zone];
   if (entry === undefined) return failed(new SkeinError('not-found', nobody(zone)));

@@ -1,4 +1,4 @@
-// Ties this zone to others: takes in one that shows a token, and shows one itself.
+// Federates this zone with others: accepts a zone that presents a token, or presents a token itself.
 
 import { z } from 'zod';
 import type { StoreView } from '../../../consensus/index.ts';
@@ -84,8 +84,9 @@ export interface TyingWish {
 }
 
 /**
- * Ties this zone to that of the peer at the address. Returns the names of all other zones once a link to that
- * zone carries messages both ways. Errors: invalid (the token is for machines), unavailable (no link), and those of `tieZone` and `CharterDesk.adopt`.
+ * Federates this zone with the zone of the peer at the address. Returns the names of all other zones once a link to
+ * that zone carries messages both ways. Errors: invalid (the token is for machines), unavailable (no link), and those
+ * of `tieZone` and `CharterDesk.adopt`.
  */
 export async function tieToOthers(
   { address, token: text, name: wanted }: TyingWish,
@@ -175,7 +176,7 @@ export const federationPorts = ({ options, meshPort }: Prepared): FederationAddr
 export const otherZones = (view: Pick<StoreView, 'get'>): readonly string[] =>
   Object.keys(charterOf(view)?.zones ?? {}).filter((zone) => zone !== ownZone(view));
 
-/** What this peer shows to other zones. */
+/** The certificate that this peer presents to other zones. */
 export function zonePass(
   { membershipSeed }: Authority,
   { cluster, zone }: Pick<Credentials, 'cluster' | 'zone'>,

@@ -1,4 +1,4 @@
-// Opens a peer's ways to other zones: which there are is what the charter in its log says.
+// Opens a peer's federation links, to the zones that the charter lists.
 
 import { levelOf } from '../../../consensus/index.ts';
 import type { Store } from '../../../consensus/index.ts';
@@ -8,7 +8,7 @@ import { charterKey, charterOf, ownZone, ownZoneKey } from '../../objects/federa
 import { watchAlways } from '../../objects/store/resumable-watch.ts';
 import type { PeerPorts } from '../peer-ports.ts';
 
-/** A leader that was not in touch for longer has no quorum that counts. */
+/** A leader that has not heard from a quorum for this long counts as having none. */
 const QUORUM_AGE_MS = 10_000;
 
 export function openTies(

@@ -1,4 +1,4 @@
-// Late edits as API resources: what this zone wrote as a home, and its successor never saw.
+// Unreplicated writes as API resources: what this zone accepted as a home zone and its successor never received.
 
 import type { Store } from '../../../consensus/index.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';

@@ -1,4 +1,4 @@
-// Passes the last edits of a lost home to its successor, as an administrator of this zone would write them there.
+// Replays the unreplicated writes of a former home zone in its successor, as an administrator of this zone.
 
 import { askZone } from '../../../mesh/index.ts';
 import type { Ties } from '../../../mesh/index.ts';
@@ -10,7 +10,7 @@ import { builtInKinds } from '../../kinds/served-kinds.ts';
 import type { LateWrite, WriteLate } from '../../zone/federation/mirroring/write-replay.ts';
 
 const ANSWER_MS = 10_000;
-/** The home knows them with the prefix of this zone, and its roles decide. */
+/** The home zone sees this user with this zone's prefix, and its RBAC rules decide. */
 const USER = { name: 'late-edits', groups: ['system:masters'] };
 
 function askedOf({ key, object, revision, uid }: LateWrite): AskedWrite {

@@ -1,4 +1,4 @@
-// Changes of the charter that a person asks for, as an API resource: a zone taken out, or a survivor that goes on alone.
+// Charter changes by an administrator, as an API resource: removing a zone, or recovering with one surviving zone.
 
 import type { CharterDesk } from '../../objects/federation/charter.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';

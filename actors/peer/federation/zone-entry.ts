@@ -1,4 +1,4 @@
-// How this zone appears in a charter: by the keys in its log, and the current addresses of its voters.
+// Builds this zone's entry in the charter, from the keys in its store and the current addresses of its voters.
 
 import type { Store } from '../../../consensus/index.ts';
 import type { Mesh } from '../../../mesh/index.ts';

@@ -1,4 +1,4 @@
-// Zones as API resources: what this peer sees of each, and tying this one to others.
+// Zones as API resources: this peer's view of each zone, and federating this zone with others.
 
 import { withoutWildcards } from '../../../mesh/index.ts';
 import type { Ties, ZoneSight } from '../../../mesh/index.ts';
@@ -19,7 +19,7 @@ export interface ZoneParts {
   readonly clock: Clock;
   /** The name of this zone while it has no charter. */
   readonly zone: string;
-  /** What this zone tells others of itself. */
+  /** The status that this zone publishes to others. */
   readonly ownNews: () => ZoneSight['news'];
   /** Returns the names of the other zones. */
   readonly tie: (wish: TyingWish) => Promise<Result<readonly string[]>>;
@@ -97,7 +97,7 @@ function zoneObject(
     spec: {
       cluster: entry?.cluster,
       addresses: withoutWildcards(entry?.addresses ?? []),
-      // By which clients find its API at any peer, and know it.
+      // With these, clients reach the zone's API through any peer and verify it.
       ...(entry !== undefined &&
         !isHere && { serverName: serverNameOf(name), apiAuthority: entry.apiAuthority }),
       ...(entry?.isWitness === true && { witness: true }),
@@ -120,7 +120,7 @@ function zoneObject(
   };
 }
 
-/** Ties the zone that is asked to that of another peer. */
+/** Federates this zone with the zone of another peer. */
 export const zoneTies = ({ tie }: Pick<ZoneParts, 'tie'>): ExtraResource => ({
   plural: 'zoneties',
   singular: 'zonetie',

@@ -58,7 +58,10 @@ const textAt =
 const nameCell = (object: Json): string =>
   (object['metadata'] as { readonly name?: string } | undefined)?.name ?? '';
 
-/** Whoever may list them in a namespace sees those of its things; those of machines need the right for all. */
+/**
+ * A user who may list alerts in a namespace sees the alerts about its objects. Alerts about machines need the right in
+ * all namespaces.
+ */
 function alerts({ store, mesh, objects, clock }: AlertParts): ExtraResource {
   const listed = (
     namespace: string,
@@ -71,9 +74,9 @@ function alerts({ store, mesh, objects, clock }: AlertParts): ExtraResource {
       [...firingIn(store.view)].filter(([, alert]) => !isOrphan(alert, objects.view)),
     );
     const { staleMs } = store.status();
-    // The log does not have it: nothing can be written there.
+    // This alert is not in the store, because nothing can be written without a quorum.
     if (staleMs >= QUORUM_PATIENCE_MS) {
-      // A peer that has just started knows no moment.
+      // A peer that has just started does not know when the quorum was lost.
       const forMs = Number.isFinite(staleMs) ? staleMs : QUORUM_PATIENCE_MS;
       const lost = quorumAlert({ store, mesh }, nowMs - forMs, nowMs);
       firing.set(idOf(lost), lost);
@@ -134,7 +137,7 @@ function alertObject(
         receiver,
         at: timeText(atMs),
       })),
-      // Told with that one.
+      // The alert that this one is reported with.
       ...(cause !== undefined && { partOf: cause }),
       ...(silenced !== undefined && { silencedBy: silenced }),
     },
@@ -153,7 +156,7 @@ function silences({ store, clock }: AlertParts): ExtraResource {
   const all = () =>
     [...silencesIn(store.view)].filter(([, { untilMs }]) => untilMs > clock.wallMs());
 
-  /** Fails if somebody else was faster. */
+  /** Fails on a concurrent write. */
   const write = async (
     operation: Operation & { readonly key: string },
     { behalf }: ExtraRequest,
@@ -220,7 +223,7 @@ function silences({ store, clock }: AlertParts): ExtraResource {
   };
 }
 
-/** Sends a receiver a word from the peer that is asked. */
+/** Sends a test notification to a receiver from this peer. */
 function tests({ objects, clock, tell, place }: AlertParts): ExtraResource {
   const kind = 'AlertTest';
   return {
@@ -240,7 +243,7 @@ function tests({ objects, clock, tell, place }: AlertParts): ExtraResource {
       const notice = isBeat ? undefined : testNotice(place(), user.name, clock.wallMs());
       const told = await tell(receiver.value, notice, new AbortController().signal);
       if (told.ok) return reply({ kind, apiVersion, metadata: { name }, status: { told: true } });
-      // What the receiver says is no fault of this API.
+      // A receiver's error is not a server error of this API.
       return refuse('invalid', `${name} was not told: ${told.error.message}`);
     },
   };

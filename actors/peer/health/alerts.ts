@@ -1,4 +1,4 @@
-// What the duties for alerts get from this peer: the doctor, the way to receivers, and what the cluster is called.
+// The dependencies of the alert duties: the doctor, the sender of notifications, and the cluster's name.
 
 import type { Clock } from '../../../runtime/index.ts';
 import { diagnose } from '../../node/health/diagnosis.ts';
@@ -14,7 +14,7 @@ import { supervision } from '../supervision.ts';
 
 const USUAL_ZONE = 'default';
 
-/** The cluster as people know it, and where they see more. */
+/** The cluster's name for notifications, and the URL of its dashboard. */
 export function placeOf({
   store,
   mesh,
@@ -24,7 +24,7 @@ export function placeOf({
 }): Place {
   const cluster = store.view.get(clusterKey);
   const { api = '', zone = '' } = mesh.member(mesh.self)?.facts ?? {};
-  // People gave the zone its name, unless they left it at the usual one.
+  // The zone's name is used, unless it is the default.
   const isNamed = cluster === undefined || zone !== USUAL_ZONE;
   return { cluster: isNamed ? zone : parseCluster(cluster.value).name, dashboard: `${api}/ui/` };
 }
@@ -46,7 +46,7 @@ export const alertWork = (
   },
 });
 
-/** For the case that no duty can be held. */
+/** Alerts on the loss of quorum, when no peer can hold the alert duty. */
 export function watchQuorum(parts: OpenedParts, tell: TellReceiver | undefined): void {
   if (tell === undefined) return;
   const { system, mesh, store, objects } = parts;

@@ -1,4 +1,4 @@
-// What the doctor needs to examine the cluster, for those who ask and for alerts.
+// The dependencies with which the doctor examines the cluster, for API requests and for alerts.
 
 import type { Store } from '../../../consensus/index.ts';
 import type { Clock } from '../../../runtime/index.ts';

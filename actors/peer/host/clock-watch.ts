@@ -1,12 +1,14 @@
-// Notices that the wall clock was set under a running peer: what is due by it is looked at again then.
+// Detects jumps of the wall clock, so that deadlines that depend on it can be checked again.
 
 import type { Clock, Timer } from '../../../runtime/index.ts';
 
 const LOOK_MS = 5_000;
-/** A time service that corrects a clock step by step never moves it so far between two looks. */
+/** A time service that slews the clock never moves it this far between two checks. */
 const JUMP_MS = 2_000;
 
-/** `jumped` by so many milliseconds, or the machine slept for so long. Returns how to stop. */
+/**
+ * Calls `jumped` with the size of the jump, or the time that the machine slept. Returns a function that stops watching.
+ */
 export function watchClock(clock: Clock, jumped: (byMs: number) => void): () => void {
   const ahead = (): number => clock.wallMs() - clock.monotonicMs();
   let knownMs = ahead();

@@ -1,4 +1,5 @@
-// Notices that another process has the identity of this peer, as after a machine was cloned, and ends the later of the two.
+// Detects another process with this peer's identity, as after a machine was cloned, and ends the one that started
+// later.
 //
 //   claim of its own from elsewhere --> who is there? --nobody, another peer--> an earlier life: nothing to do
 //                                          '--this very peer--> the one that began later ends, the other says so
@@ -17,19 +18,19 @@ type Parts = Pick<Prepared, 'identity' | 'startedMs' | 'meshAddress' | 'clock'> 
   readonly kept: { readonly current: () => Pick<Credentials, 'name' | 'membershipKey'> };
 };
 
-/** Two with one identity hear of each other within this, by whom both are linked to. */
+/** Two processes with one identity learn of each other within this time, through a peer that both are linked to. */
 const HEARD_MS = 10_000;
 
 export interface TwinWatch {
-  /** This peer is said to be at these addresses, by its own word or by the list of members. */
+  /** Reports addresses at which this peer is said to be, by a claim with its signature or by the member list. */
   readonly heard: (addresses: readonly string[]) => void;
-  /** Another living process has proven this identity, and began then. It may be told many times. */
+  /** Reports that another live process, started at this time, has proven this identity. May be called repeatedly. */
   readonly met: (startedMs: number) => void;
-  /** Resolves when a twin had time to be noticed; rejects when this peer must end because of one. */
+  /** Resolves when a clone would have been detected by now. Rejects when this peer must end because of one. */
   readonly settled: () => Promise<void>;
 }
 
-/** `mustEnd` is called once, with a sentence for the owner. */
+/** `mustEnd` is called once, with a message for the operator. */
 export function watchForTwin(
   { identity, kept, options, startedMs, meshAddress, clock }: Parts,
   mustEnd: (why: SkeinError) => void,
@@ -40,7 +41,7 @@ export function watchForTwin(
 
   let metMs: number | undefined;
 
-  /** `places` says where both are. */
+  /** `places` has the addresses of both processes, for the message. */
   const judge = (otherMs: number, places: string): void => {
     if (otherMs === startedMs || over !== undefined) return;
     const { name } = kept.current();
@@ -58,7 +59,7 @@ export function watchForTwin(
 
   const ask = async (address: string): Promise<void> => {
     const authorityKey = Buffer.from(kept.current().membershipKey, 'base64');
-    // As a stranger: nobody lets itself in.
+    // Uses a new identity, because a peer refuses connections from its own.
     const found = await askWhoIsThere({ address, identity: generateIdentity(), authorityKey });
     if (found.peer !== identity.peer) return;
     judge(found.startedMs ?? 0, `at ${meshAddress} and at ${address}`);

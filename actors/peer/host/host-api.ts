@@ -1,4 +1,4 @@
-// Serves the API of a peer on its machine, with the certificates that hold now.
+// Starts the HTTPS server of a peer's API, with the current certificates.
 
 import { startHttpsServer } from '../../api/http/https-server.ts';
 import type { ApiServer, TlsMaterial } from '../../api/http/https-server.ts';

@@ -16,22 +16,22 @@ export const placesIn = (directory: string) => ({
   engine: join(directory, 'engine'),
   /** The logs of pods that are gone. */
   podLogs: join(directory, 'pod-logs'),
-  /** Series of this machine and its pods. */
+  /** The time series of this machine and its pods. */
   metrics: join(directory, 'metrics'),
   drivers: join(directory, 'drivers.json'),
   volumes: join(directory, 'volumes'),
   /** The files of the HTTP proxy, where the machine has no better place. */
   ingress: join(directory, 'ingress'),
-  /** Images on their way to this machine. */
+  /** Image blobs that are being downloaded. */
   images: join(directory, 'images'),
   loadedImages: join(directory, 'loaded-images'),
   deviceClaims: join(directory, 'device-claims.json'),
-  /** The copies of replicated volumes. */
+  /** The local replicas of replicated volumes. */
   copies: join(directory, 'copies'),
   broughtVolumes: join(directory, 'brought-volumes.json'),
   /** The result of the last `skein doctor --probe`. */
   probe: join(directory, 'probe.json'),
-  /** How the present run is going, by which the next start tells a crash loop. */
+  /** The state of the current run, from which the next start detects a crash loop. */
   run: join(directory, 'run.json'),
   kubeconfig: join(directory, 'kubeconfig'),
 });
@@ -40,7 +40,9 @@ export const placesIn = (directory: string) => ({
 const OTHER_ENTRIES =
   /^(lock\.\d+\.[\w-]+|audit(-[\dTZ.-]+)?\.log|log\.set-aside-.+|kubeconfig\.(client\.json.*|[0-9a-f]{8}))$/;
 
-/** Those of the names in a data directory that a peer has made. The directory may also hold files of its user. */
+/**
+ * Filters the names in a data directory for those that a peer created. The directory may also hold files of its user.
+ */
 export function dataEntries(names: readonly string[]): readonly string[] {
   const own = Object.values(placesIn('')).map((path) => basename(path));
   // Such as membership.json.left, or a file that was being written.

@@ -1,4 +1,4 @@
-// Looks at a machine before it gets a peer: what the doctor would say of it, and whether the peer's ports are free.
+// Checks a machine before a peer is installed: the doctor's findings, and whether the peer's ports are free.
 
 import { createSystemRandom } from '../../../runtime/index.ts';
 import { diagnoseMachine } from '../../node/health/diagnosis.ts';

@@ -62,7 +62,7 @@ export function readZoneMemory(): ZoneMemory {
   return { bytes, remedy };
 }
 
-/** What the doctor asks this machine for a peer, whose data directory may not be there yet. */
+/** Surveys this machine for the doctor. The peer's data directory may not exist yet. */
 export function surveyHost(
   driver: string | undefined,
   { dataDirectory, criSocket, meshListen, apiListen }: HostOptions,
@@ -205,7 +205,7 @@ export function readMachineDns(): DnsConfig {
   return { servers: [], searches: [], options: [] };
 }
 
-/** The first characters tell whether it is an amount. */
+/** More bytes cannot be a price. */
 const PRICE_BYTES = 32;
 
 /** The price of this machine from a file that holds nothing else. */

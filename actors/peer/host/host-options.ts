@@ -36,13 +36,13 @@ export interface HostOptions {
   readonly announce?: readonly ListenAddress[];
   /** How slow the network between peers may be. Default: `lan`. */
   readonly network?: 'lan' | 'wan';
-  /** The ranges of the zone that this peer founds. Default: usual ones that meet no network of this machine. */
+  /** The address ranges of a new zone. Default: standard ranges that overlap no network of this machine. */
   readonly ranges?: RangeWish;
   readonly apiListen: ListenAddress;
   readonly labels: Readonly<Record<string, string>>;
   /** A directory with manifests of pods that run here regardless of the zone. */
   readonly staticPods?: string;
-  /** A directory in which drivers of devices put their sockets, as they do for a kubelet. */
+  /** The directory in which device drivers create their sockets, as they do for a kubelet. */
   readonly deviceDrivers?: string;
   /** What is recorded of requests to the API, and where. Default: lines about changes and refusals in `log`. */
   readonly audit?: AuditOptions;
@@ -63,13 +63,13 @@ export interface HostOptions {
   readonly isWitness?: boolean;
   /** False: this peer runs no scheduler and no controllers, so that tests find objects as they left them. */
   readonly hasControllers?: boolean;
-  /** How much of the disk the logs of pods may take that are gone. Default: 5 %, from 256 MiB to 10 GiB. 0: none are kept. */
+  /** The disk space for the logs of deleted pods. Default: 5 %, from 256 MiB to 10 GiB. 0: none are kept. */
   readonly logBudgetBytes?: number;
-  /** How long they are kept. Default: as long as there is room. */
+  /** How long these logs are retained. Default: as long as there is space. */
   readonly logKeptMs?: number;
-  /** Whether logs have copies at another peer, and those of others here. Default: yes. */
+  /** Whether pod logs are replicated to another peer, and this peer stores replicas for others. Default: yes. */
   readonly hasLogCopies?: boolean;
-  /** A file that names a Loki which gets what the pods of this machine write. */
+  /** A file that configures a Loki server, which receives the pod logs of this machine. */
   readonly logExportFile?: string;
   /** How much of the disk metrics may take. Default: 2 %, from 64 MiB to 1.5 GiB. 0: none are kept. */
   readonly metricsBudgetBytes?: number;
@@ -82,15 +82,14 @@ export interface HostOptions {
    * with a token it joins again if its membership is over.
    */
   readonly join?: { readonly address: string; readonly token?: string };
-  /** Ties the zone that this peer founds to that of the peer at ADDRESS. */
+  /** Federates the zone that this peer creates with the zone of the peer at ADDRESS. */
   readonly tie?: { readonly address: string; readonly token: string };
   /**
-   * Founds a zone again from a backup, unless this directory was restored from it already. The old machines must be
-   * gone.
+   * Restores a zone from a backup, unless this directory was restored from it already. The old machines must be gone.
    */
   readonly restore?: {
     readonly file: string;
-    /** Absent when this directory has a member already, who needs none. */
+    /** Absent if this directory already belongs to a member, which needs none. */
     readonly passphrase?: string;
   };
   /**
@@ -113,7 +112,7 @@ export interface HostedPeer {
   readonly api: string;
   /** The address on which the listeners and NodePorts of Services are bound. Undefined at a witness. */
   readonly nodeAddress: string | undefined;
-  /** The other zones; none without ties. */
+  /** The other zones of the federation, if any. */
   readonly tiedTo: readonly string[];
   /** The path of a kubeconfig with an administrator's certificate. */
   readonly kubeconfig: string;

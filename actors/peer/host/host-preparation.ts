@@ -27,7 +27,7 @@ export interface Prepared {
   readonly options: HostOptions;
   readonly clock: Clock;
   readonly random: Random;
-  /** When this process began; no two have the same. */
+  /** When this process started. It tells two processes with one identity apart. */
   readonly startedMs: number;
   readonly places: ReturnType<typeof placesIn>;
   readonly identity: Identity;
@@ -51,7 +51,7 @@ export interface Prepared {
   readonly unlock: () => Promise<void>;
 }
 
-/** Whoever joins with a token for a new zone founds that zone, and ties it afterwards. */
+/** A peer that joins with a token for a new zone creates that zone, and federates it afterwards. */
 function asFounder(options: HostOptions): HostOptions {
   const { join, ...rest } = options;
   if (join?.token === undefined) return options;

@@ -1,4 +1,4 @@
-// Ends what an earlier run of this peer left on the machine, once it is no member any more.
+// Stops what an earlier run of this peer left on the machine, once the peer is no longer a member.
 
 import type { Logger } from '../../../runtime/index.ts';
 import { haltLeftPods } from '../../node/containers/found-pods.ts';

@@ -56,7 +56,7 @@ export async function shareImages(
   return { driver: withImages(driver, images.images), images };
 }
 
-/** Keeps images that people have loaded. */
+/** Keeps replicas of the images that users have loaded. */
 function spawnKeptImages({ system, mesh, store }: OpenedParts, { images }: Work): void {
   if (images === undefined) return;
   const options: KeptImagesOptions = {

@@ -1,4 +1,4 @@
-// Which images there are in the zone, at which peers, and what they take of their disks. Asked at that moment, never stored.
+// The images of the zone as an API resource: which peers have each, and the disk space. Queried live, never stored.
 
 import type { Mesh } from '../../../mesh/index.ts';
 import type { Result } from '../../../runtime/index.ts';

@@ -1,4 +1,4 @@
-// Images that users bring as a file, as an API resource: first their blobs in pieces, then a name for the whole.
+// Images that users load from a file, as an API resource: first the blobs in chunks, then the image's name.
 
 import { z } from 'zod';
 import { speaks } from '../../../consensus/index.ts';
@@ -59,7 +59,7 @@ export function loadedImagesResource({ store, mesh, work }: LoadedImagesParts): 
     spec: { image: name, digest: root },
     status: { sizeBytes: blobs.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) },
   });
-  /** A peer that keeps no images sends whoever asks to one that does. */
+  /** A peer that stores no images refers the client to one that does. */
   const elsewhere = () => {
     const other = mesh
       .members()

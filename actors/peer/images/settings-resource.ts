@@ -43,7 +43,7 @@ export function imageSettingsResource({
     const { credentials = '' } = change.data;
     const [namespace = '', name = ''] = credentials.split('/');
     const reading = { group: '', resource: 'secrets', subresource: '', verb: 'get' };
-    // All pods pull with it, so nobody can lend them what is not theirs.
+    // All pods pull with this Secret, so only a user who may read it can choose it.
     if (credentials !== '' && !may({ ...reading, namespace, name })) {
       return refuse(
         'forbidden',

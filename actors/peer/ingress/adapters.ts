@@ -1,4 +1,4 @@
-// The HTTP proxy of a real machine: where it listens, and where its files are.
+// Configures the ingress proxy of a real machine: its listen addresses and the directory of its files.
 
 import { networkInterfaces } from 'node:os';
 import type { Clock } from '../../../runtime/index.ts';
@@ -8,16 +8,16 @@ import { createApiAuthority, validity } from '../../zone/pki/x509-authority.ts';
 import type { placesIn } from '../host/host-data.ts';
 import { runtimePath } from '../host/runtime-directory.ts';
 
-/** Links of containers and tunnels, which nobody outside reaches. */
+/** Interfaces of containers and tunnels, which external clients do not reach. */
 const INNER_LINKS =
   /^(veth|cni|docker|br-|virbr|flannel|cali|cilium|lxc|kube|nodelocaldns|podman|skein)/;
-/** Where pods are processes, only this machine reaches them, and its user may not have the usual ports. */
+/** With the process driver only this machine reaches pods, and the user may lack the right to bind ports 80 and 443. */
 const OWN_PORTS = { 80: 8_080, 443: 8_443 } as const;
 const LIFE_MS = 10 * 365 * 86_400_000;
 
 export interface HostProxyOptions {
   readonly nodeAddress: string;
-  /** Others shall reach it, and not only this machine. */
+  /** Whether other machines must reach the proxy. */
   readonly isOpen: boolean;
   readonly peer: string;
   readonly places: Pick<ReturnType<typeof placesIn>, 'ingress'>;
@@ -25,8 +25,8 @@ export interface HostProxyOptions {
   /** Where the peer itself listens. */
   readonly ownPorts: readonly number[];
   /**
-   * Whether this address is a load balancer's. The kernel leads from it to the machine's own, and a proxy that shall
-   * listen at one that has just gone takes nothing new.
+   * Whether this is a load balancer address. The proxy does not bind these: the kernel forwards them to the machine's
+   * own address, and a proxy that is told to bind an address that has just gone rejects its new configuration.
    */
   readonly isLent: (address: string) => boolean;
 }
@@ -35,7 +35,7 @@ export function createHostProxy(options: HostProxyOptions): HttpProxy {
   const { nodeAddress, isOpen, peer, places, clock, ownPorts, isLent } = options;
   const isRoot = process.getuid?.() === 0;
   return createHaproxy({
-    // Keys are among the files, and this place is in memory.
+    // The files include private keys, and this directory is in memory.
     directory:
       isRoot && process.platform === 'linux' ? runtimePath(peer, 'ingress') : places.ingress,
     addresses: () =>
@@ -50,7 +50,7 @@ export function createHostProxy(options: HostProxyOptions): HttpProxy {
   });
 }
 
-/** All by which others may reach this machine; those of one link alone need a name behind them, and are left out. */
+/** All addresses at which others may reach this machine. Link-local ones need an interface name, and are left out. */
 function outerAddresses(nodeAddress: string): readonly string[] {
   const found = Object.entries(networkInterfaces())
     .filter(([name]) => !INNER_LINKS.test(name))

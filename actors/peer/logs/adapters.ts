@@ -1,4 +1,4 @@
-// How many logs this machine keeps, and where.
+// Chooses the directory and the disk budget for this machine's pod logs.
 
 import { statfsSync } from 'node:fs';
 import { inboxOf, openDiskLogArchive } from '../../node/logs/disk-log-archive.ts';
@@ -7,7 +7,7 @@ import type { LogArchive } from '../../node/logs/log-archive.ts';
 import type { LogInbox } from '../../objects/logs/log-inbox.ts';
 import type { HostOptions } from '../host/host-options.ts';
 
-/** A part of the file system, within limits that suit small and large disks. */
+/** A fraction of the file system, within limits that suit small and large disks. */
 const SHARE = 0.05;
 const LEAST_BYTES = 256 * 1024 ** 2;
 const DEFAULT_LIMIT_BYTES = 10 * 1024 ** 3;

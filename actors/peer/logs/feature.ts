@@ -66,7 +66,7 @@ const openLogSearch = (
     copies: work?.logs?.copies?.held,
   });
 
-/** Keeps the logs of this machine, their copies elsewhere, and those of others here. */
+/** Archives this machine's pod logs, replicates them to another peer, and stores the replicas of other peers. */
 function spawnArchive(
   node: string,
   { system, mesh, objects }: OpenedParts,
@@ -93,11 +93,11 @@ function spawnArchive(
   );
 }
 
-/** Adds to a survey what was lost of logs. */
+/** Reports lost log lines to the doctor. */
 export async function surveyLogs(
   logs: Pick<LogArchive, 'losses'> | undefined,
 ): Promise<Pick<MachineSurvey, 'logLosses'>> {
-  // A directory that cannot be read is told elsewhere.
+  // An unreadable directory is reported elsewhere.
   const losses = await logs?.losses().catch(() => undefined);
   if (losses === undefined) return {};
   const { logs: count, deletedAgeMs, largest } = losses;

@@ -1,4 +1,5 @@
-// The search in the logs of all peers, as an API resource: JSON documents, one a line, of which the last tells who did not answer.
+// The log search over all peers, as an API resource. The response has one JSON document per line; the last names the
+// peers that did not respond.
 
 import { Readable } from 'node:stream';
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
@@ -15,7 +16,7 @@ import type { Deed } from '../../objects/store/write-origin.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import { timeText } from '../resources/extra-replies.ts';
 
-/** A question names each namespace that may be read, if these are not all. */
+/** A query lists the namespaces that the user may read, unless that is all of them. */
 const NAMESPACES_LIMIT = 1_000;
 /** A search holds its slot until its lines, up to 8 MiB, are sent. */
 const SLOTS = { what: 'log searches', slots: 6, slotsPerUser: 2 };
@@ -27,13 +28,13 @@ export interface LogsParts {
   readonly clock: Pick<Clock, 'wallMs' | 'setTimer'>;
 }
 
-/** Everybody may ask, and gets what the rights on `pods/log` and `events` allow. */
+/** Any user may search, and gets what their rights on `pods/log` and `events` allow. */
 export const logResource = (parts: LogsParts): ExtraResource => ({
   plural: 'logs',
   singular: 'log',
   kind: 'LogLine',
   verbs: ['list'],
-  // Its answer is no list of objects, which those expect who list everything.
+  // The response is not a list of objects, which clients that list every resource expect.
   isUnlisted: true,
   handler: searchHandler(parts),
 });
@@ -51,7 +52,7 @@ function searchHandler({ view, logSearch, clock }: LogsParts): ExtraResource['ha
     if (!isHere && !logSearch.hasCopiesOf(node)) {
       return failed(new SkeinError('not-found', `there is no node "${node}"`));
     }
-    // Who may read nothing costs the machines nothing, and learns nothing of them.
+    // A user who may read nothing causes no work on the nodes, and learns nothing about them.
     const asked = scope.value.length === 0 ? [] : node === undefined ? nodes : [node];
     const slot = await takeSlot(tenantOf(user.name));
     if (!slot.ok) return slot;
@@ -71,7 +72,7 @@ function searchHandler({ view, logSearch, clock }: LogsParts): ExtraResource['ha
   };
 }
 
-/** What whoever asks may read of it: everything, or certain namespaces, or single pods in them. */
+/** What the user may read: everything, certain namespaces, or single pods in them. */
 function scopeOf(
   view: LogsParts['view'],
   { question }: LogQuery,
@@ -89,7 +90,7 @@ function scopeOf(
   const scope = namespaces.flatMap(({ metadata }) => {
     const { name = '', uid = '' } = metadata ?? {};
     if (may(deed(name))) return [{ uid }];
-    // A rule for names counts for those that are asked for.
+    // An RBAC rule with resource names applies only to the pod that the query names.
     const pods = what === 'logs' && pod !== undefined && may(deed(name, pod)) ? [pod] : [];
     return pods.length === 0 ? [] : [{ uid, pods }];
   });

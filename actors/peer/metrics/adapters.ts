@@ -1,4 +1,4 @@
-// How many metrics this machine keeps, and where.
+// Chooses the directory and the disk budget for this machine's metrics.
 
 import { rmSync, statfsSync } from 'node:fs';
 import { nodeDisk } from '../../../consensus/index.ts';
@@ -10,12 +10,12 @@ import {
 import type { MetricsPorts } from '../peer-ports.ts';
 import type { HostOptions } from '../host/host-options.ts';
 
-/** A part of the file system, within limits that suit small and large disks. */
+/** A fraction of the file system, within limits that suit small and large disks. */
 const SHARE = 0.02;
 const LEAST_BYTES = 64 * 1024 ** 2;
 const DEFAULT_LIMIT_BYTES = 1.5 * 1024 ** 3;
 
-/** Undefined where none are kept. Those that were kept before go then. */
+/** Undefined if the budget is zero. Existing metrics are then deleted. */
 export function hostMetrics(
   directory: string,
   { dataDirectory, metricsBudgetBytes }: HostOptions,

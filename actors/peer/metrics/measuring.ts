@@ -1,4 +1,5 @@
-// Measures this peer, its machine and its pods, keeps that as series, and asks other peers for theirs.
+// Collects metrics of this peer, its machine and its pods, stores them as time series, and queries those of other
+// peers.
 
 import type { Mesh } from '../../../mesh/index.ts';
 import { createSingleFlight, wait } from '../../../runtime/index.ts';
@@ -88,7 +89,7 @@ interface KeptSeries {
   readonly close: () => Promise<void>;
 }
 
-/** Undefined where no series are kept. What pods use is measured in any case. */
+/** Undefined if no series are stored. The resource usage of pods is measured in any case. */
 function keepSeries(
   node: string,
   ports: PeerPorts,
@@ -142,7 +143,7 @@ function keepSeries(
   return { collector, answers, close: series.close };
 }
 
-/** Whether this peer tells what concerns no node: the leader does, or else the first that keeps series. */
+/** Whether this peer exports the zone-wide series: the leader does, or else the first peer that stores series. */
 function tellsZone(mesh: Pick<Mesh, 'self' | 'members'>, leader: string | undefined): boolean {
   const able = mesh
     .members()
@@ -151,7 +152,7 @@ function tellsZone(mesh: Pick<Mesh, 'self' | 'members'>, leader: string | undefi
   return mesh.self === (able.find((peer) => peer === leader) ?? able[0]);
 }
 
-/** Opened with the first turn, or the first question: a peer that starts has more important things to do. */
+/** Opens the store at the first scrape or query, so that it does not slow down the peer's start. */
 function lazyStore({ disk, directory, budgetBytes }: MetricsPorts, { log, clock }: PeerPorts) {
   const opening = createSingleFlight<SeriesStore>();
   let opened: SeriesStore | undefined;
@@ -172,7 +173,7 @@ function lazyStore({ disk, directory, budgetBytes }: MetricsPorts, { log, clock 
   };
 }
 
-/** Where pods share an address, another port than a declared one would be that of somebody else. */
+/** If pods share an address, an undeclared port could belong to another pod. */
 async function podPlaces(driver: ContainerDriver): Promise<ReadonlyMap<string, PodPlace>> {
   const pods = await driver.pods();
   if (!pods.ok) throw pods.error;

@@ -1,4 +1,4 @@
-// Lets machines in a few at a time, each when an earlier one is at work.
+// Limits how many machines join at once: the next is admitted when an earlier one has started.
 //
 // A newcomer costs every member a handshake and the leader a copy of the log. When too many come together, all fall
 // behind, suspect each other, and nobody gets ready. A machine that waits costs nothing.
@@ -7,12 +7,12 @@ import type { JoinRequest } from '../../../mesh/index.ts';
 import { failed, SkeinError, wait } from '../../../runtime/index.ts';
 import type { Clock, Result } from '../../../runtime/index.ts';
 
-/** So many may be on their way at once, or in a large zone this share of its size. */
+/** This many may be joining at once, or in a large zone this fraction of its size. */
 const PLACES = 4;
 const SHARE = 1 / 8;
-/** Who is not at work after this time has failed, and its place is free again. */
+/** A machine that has not started after this time has failed, and its slot is freed. */
 const ARRIVAL_MS = 30_000;
-/** Then a machine is told to ask again, for its conversation has a time limit. */
+/** After this time a waiting machine is told to retry, because its request has a timeout. */
 const WAIT_MS = 8_000;
 const LOOK_MS = 100;
 

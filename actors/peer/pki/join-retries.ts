@@ -1,13 +1,13 @@
-// Asks again to be let in while the member is busy, as it is when many machines join at once.
+// Retries a join while the member is overloaded, as it is when many machines join at once.
 
 import { wait } from '../../../runtime/index.ts';
 import type { Clock, Logger, Random, Result, SkeinError } from '../../../runtime/index.ts';
 
-/** How often a member may break off, or its log not answer. */
+/** How often the member may drop the connection, or its store may time out. */
 const MISHAPS_LIMIT = 8;
 /** How long a machine waits for its turn behind others. */
 const PATIENCE_MS = 600_000;
-/** The longest first pause. Each later one may be longer by as much, and chance parts those who came together. */
+/** The longest first backoff. Each later one may be longer by as much, with jitter. */
 const PAUSE_MS = 1_000;
 const LONGEST_PAUSE_MS = 8_000;
 

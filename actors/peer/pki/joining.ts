@@ -1,4 +1,5 @@
-// Admission on a real machine: created before the log, since the transport needs it, and active once the log is open.
+// Joining and certificates on a real machine. Created before the Raft log, since the transport needs it; active once
+// the log is open.
 
 import { speaks } from '../../../consensus/index.ts';
 import { admissionProtocol } from '../../zone/pki/joining-protocol.ts';
@@ -57,8 +58,8 @@ const RETRY_MS = 200;
 const STRANGER_NOTE_MS = 600_000;
 
 /**
- * The links to an ended member are cut this long after this peer learns of the end. By then the ended member has read
- * it in the log, and stops by itself.
+ * The links to a removed member are closed this long after this peer learns of the removal. By then that member has
+ * read it in the store, and stops by itself.
  */
 const LAST_WORD_MS = 300;
 

@@ -140,7 +140,7 @@ async function comeBack(existing: Credentials, wish: MembershipWish): Promise<Cr
   );
 }
 
-/** Errors that may pass by themselves. The zone may still know this peer then. */
+/** Transient errors, after which the zone may still know this peer. */
 const mayPass: readonly string[] = ['unavailable', 'timeout', 'overloaded'];
 
 /** Why the membership is over. Undefined if the peer at the address admits this one or does not answer. */
@@ -168,7 +168,7 @@ async function whyOver(
   return verdict.message;
 }
 
-/** The error codes with which member-judgement.ts refuses a peer. */
+/** The error codes with which mesh/identity/member-verification.ts refuses a peer. */
 const refusals: readonly string[] = ['forbidden', 'unauthorized', 'unavailable'];
 
 function valueOf<T>(result: Result<T>): T {

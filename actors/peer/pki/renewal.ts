@@ -72,7 +72,7 @@ function membershipOf({ identity, kept, admission, clock, cluster }: RenewalPart
       const key = Buffer.from(membershipKey, 'base64');
       const claims = readCertificate(Buffer.from(membership, 'base64'), key, verifyEd25519);
       if (!claims.ok) throw claims.error;
-      // It holds as well where the clock is behind that of whoever signed it.
+      // The certificate also counts as valid if this clock is behind the signer's.
       const notBeforeMs = Math.min(claims.value.notBefore, clock.wallMs());
       return { notBeforeMs, notAfterMs: claims.value.notAfter };
     },
@@ -85,7 +85,7 @@ function membershipOf({ identity, kept, admission, clock, cluster }: RenewalPart
       if (!read.ok) return read;
       const membership = base64(renewed.value.membership);
       const apiKey = base64(apiKeyOf(apiAuthority));
-      // Together, since who joins here checks one by the others.
+      // Stored together, because a peer that joins through this one verifies each with the others.
       const known = { membership, membershipKey, apiAuthority, apiKey };
       await kept.change((credentials) => ({ ...credentials, ...known }));
       return ok(undefined);

@@ -1,4 +1,4 @@
-// The change of the cluster's authority as an API resource: begun, finished, and how far it is.
+// The rotation of the cluster's authority as an API resource: begin it, finish it, and read its progress.
 
 import type { Result } from '../../../runtime/index.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';

@@ -4,7 +4,7 @@ import { PRIVATE_CLAIMS } from '../../objects/pki/account-claims.ts';
 import type { AccountClaims } from '../../objects/pki/account-claims.ts';
 import type { Gateway } from '../../api/api-server.ts';
 
-/** A peer that only knows its users by their word shows the token of the user who asked it. */
+/** The peer that asks for a signature passes on its user's token, because its own word is not trusted. */
 export async function mayMakeTokens(
   gateway: Gateway,
   proof: string,

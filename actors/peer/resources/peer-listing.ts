@@ -1,4 +1,4 @@
-// Lists the cluster's peers for people: what the mesh sees of each, beside its membership in the log. Pure.
+// Lists the cluster's peers: the mesh's view of each, and its membership record in the store. Pure.
 
 import type { Member, MemberStatus, PeerId } from '../../../mesh/index.ts';
 import type { PeerRecord } from '../../zone/pki/records.ts';

@@ -1,4 +1,4 @@
-// What a machine with a container engine has for the network of pods.
+// The adapters for the pod network, on a machine with a container engine.
 
 import { sealingKeyFrom, sha256 } from '../../../mesh/index.ts';
 import type { Identity } from '../../../mesh/index.ts';
@@ -18,7 +18,7 @@ import { RUNTIME_ROOT, runtimePath } from '../host/runtime-directory.ts';
 export function hostPodNetwork(socket: string, identity: Identity): MachinePodNetwork {
   const engine = createEngineNetwork(socket);
   const links = createShellNetworkLinks(['sh']);
-  // Gone when the machine restarts, as the pods are that had the addresses.
+  // This directory is gone after a reboot, like the pods that had the addresses.
   const addresses = runtimePath(identity.peer, 'addresses');
   return {
     links,
@@ -38,7 +38,7 @@ export function hostPodNetwork(socket: string, identity: Identity): MachinePodNe
   };
 }
 
-/** Follows from the identity, so that a restart of the peer interrupts nothing. */
+/** The WireGuard keys are derived from the identity, so a restart of the peer interrupts no traffic. */
 function wireKeysOf({ signing }: Identity): MachinePodNetwork['wireKeys'] {
   const secret = sha256(Buffer.concat([signing.seed, Buffer.from('skein pod network')]));
   const { privateKey, publicKey } = sealingKeyFrom(secret);

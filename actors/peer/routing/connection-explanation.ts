@@ -1,4 +1,4 @@
-// Why a pod accepts connections of another, or does not: which network policies have a part in it.
+// Explains why a pod accepts or refuses connections from another, and which network policies decide that.
 
 import type { ExtraRequest } from '../../api/extra-resources.ts';
 import { lastingContainers } from '../../kinds/pod/lasting-containers.ts';
@@ -26,7 +26,7 @@ interface Door {
 }
 
 interface Caller extends Party {
-  /** For people. */
+  /** The name in messages. */
   readonly called: string;
 }
 
@@ -81,7 +81,7 @@ function callerNamed(
 ): Caller | Refused {
   const address = plainAddress(from);
   const at = address && podsAt(view, formatAddress(address));
-  // Each machine may have a pod with this address, where engines have networks of their own.
+  // If engines have networks of their own, a pod on each machine may have this address.
   if (at !== undefined && at.length !== 1) return { called: from, ...partyAt(view, from) };
   const called = at?.[0] ?? from.replace(/^pods?\//, '');
   const [name = '', namespace = home] = called.split('/').toReversed();
@@ -95,7 +95,7 @@ function callerNamed(
   return { code: 'not-found', why };
 }
 
-/** NAMESPACE/POD of those that have this address for themselves. */
+/** The pods that have this address to themselves, as NAMESPACE/POD. */
 const podsAt = (view: ObjectView, address: string): readonly string[] =>
   view
     .list('Pod')

@@ -1,4 +1,4 @@
-// Makes the kernel of this machine obey network policies, where it takes this peer's rules.
+// Enforces network policies in this machine's kernel, if the peer has nftables rules.
 
 import { failed, ok, SkeinError, untraced } from '../../../runtime/index.ts';
 import type { ActorRef, Result } from '../../../runtime/index.ts';
@@ -17,14 +17,14 @@ import type { OpenedParts, Work } from '../peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
 import { supervision } from '../supervision.ts';
 
-/** A pod whose rules are not there by then is told so, and tried again. */
+/** If a pod's rules are not in place after this time, its start fails with that reason and is retried. */
 const RULES_LIMIT_MS = 20_000;
 /** The most policies that get an Event at a time. */
 const REPORTED_LIMIT = 20;
 
 /**
- * The driver whose pods have their rules before they have containers. `node` is the name of this peer's Node. `listed`
- * hears when the container engine has told which pods it has.
+ * Wraps the driver so that a pod's rules are in place before its containers start. `node` is the name of this peer's
+ * Node. `listed` is called once the container engine has listed its pods.
  */
 export function obeyPolicies(
   node: string,
@@ -44,7 +44,7 @@ export function obeyPolicies(
   const network = networkOf(store.view);
   const put = (set: string, key: string): void =>
     packets.rules.change(familyOf(key), [{ type: 'element', in: set, key }]);
-  // Connections come to cluster addresses where this peer forwards them, and judges them itself.
+  // Connections that reach a cluster IP undiverted go to the userspace proxy, which evaluates policies itself.
   for (const key of network.services) put(FRONTS, key);
   put(NAMES, dnsAddressOf(network));
   const ways = podNetwork?.ways ?? createPodWayBoard();
@@ -73,7 +73,7 @@ export function obeyPolicies(
     const why = `the kernel has no rules for the pod yet: ${answer.error.message}`;
     return failed(new SkeinError(answer.error.code, why));
   };
-  // Some may run that the zone has deleted since, and nobody else knows of them.
+  // The engine may still run pods that the zone has deleted, and only the engine knows them.
   const tellPods = packets.rules.expect('the pods of this machine');
   return createAnnouncingDriver(
     driver,

@@ -1,4 +1,4 @@
-// Joins the pods of this peer with those of other machines, where its container engine leaves that to us.
+// Connects this node's pods to those of other machines, unless the container engine has its own network.
 
 import type { ContainerDriver } from '../../node/containers/driver/container-driver.ts';
 import { createNetworkedDriver } from '../../node/containers/driver/networked-driver.ts';
@@ -44,10 +44,10 @@ export function spawnPodNetwork(
   system.spawn('pod-network', podNetworkActor, options, supervision);
 }
 
-/** The most machines of which one peer tells. */
+/** The most machines that one peer reports on. */
 const TOLD_LIMIT = 64;
 
-/** For the doctor: what keeps pods from starting, and machines that are not reached as well as they could be. */
+/** For the doctor: why pods cannot start, and which machines are unreachable or reached only through the mesh. */
 export async function surveyPodNetwork(
   network: WorkingPodNetwork | undefined,
 ): Promise<Pick<MachineSurvey, 'podNetwork' | 'podWays'>> {

@@ -1,4 +1,4 @@
-// Says so when a member is started with flags for other ranges than its zone has.
+// Warns when a member is started with flags for other address ranges than its zone has.
 
 import type { StoreView } from '../../../consensus/index.ts';
 import type { RangeWish } from '../../objects/routing/range-choice.ts';
@@ -6,7 +6,7 @@ import { familyOf } from '../../objects/routing/range-rules.ts';
 import { networkOf } from '../../objects/routing/zone-network.ts';
 import type { HostOptions } from '../host/host-options.ts';
 
-/** A service is started with the same flags each time, so those that the zone was founded with are no mistake. */
+/** A service is always started with the same flags, so the ranges that the zone was created with cause no warning. */
 export function warnOfOtherRanges(
   { ranges: wish, log }: Pick<HostOptions, 'ranges' | 'log'>,
   records: Pick<StoreView, 'get'>,

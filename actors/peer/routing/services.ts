@@ -1,4 +1,4 @@
-// Starts what leads to Services on this machine, by address and by name.
+// Starts the actors that route to Services on this machine, and its DNS server.
 
 import { dialDatagrams } from '../../node/containers/streams/dial-datagrams.ts';
 import { dial } from '../../node/containers/streams/local-pod-streams.ts';
@@ -81,7 +81,7 @@ export function spawnRouting(
   const names = { view: objects.view, network, sockets, resolvers };
   system.spawn('dns', dnsActor, names, supervision);
   if (packets === undefined || podNetwork === undefined) return;
-  // While a peer is down, the others answer its pods at their addresses in the network of pods.
+  // While a peer is down, other peers answer its pods' DNS queries at their addresses in the pod network.
   const address = dnsAddressOf(network);
   const relief = { node, address, ways: podNetwork.ways, rules: packets.rules };
   system.spawn('name-relief', nameReliefActor, relief, supervision);

@@ -1,4 +1,4 @@
-// What each node has, has promised and has left, as an API resource: for schedulers that users bring themselves.
+// The capacity, allocations and free resources of each node, as an API resource for custom schedulers.
 
 import type { Store } from '../../../consensus/index.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
@@ -31,7 +31,7 @@ const cellOf =
   ({ status }: Readonly<Record<string, unknown>>): string =>
     (status as Record<string, Record<string, string>>)[part]?.[name] ?? '';
 
-/** One for each node, with its name. Binding checks the same record once more, so an old view does no harm. */
+/** One for each node, with the node's name. Binding checks the same record again, so a stale view does no harm. */
 export function allocations({ objects, store }: AllocationParts): ExtraResource {
   const objectOf = (node: Stored<'Node'>): unknown => {
     const name = node.metadata?.name ?? '';

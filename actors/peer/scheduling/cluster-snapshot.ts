@@ -1,4 +1,4 @@
-// The scheduler's view of the zone for a single question, made from this peer's own replica.
+// Builds the scheduler's view of the zone for a single request, from this peer's replica.
 
 import type { Store } from '../../../consensus/index.ts';
 import type { Mesh } from '../../../mesh/index.ts';

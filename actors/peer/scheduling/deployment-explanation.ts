@@ -1,4 +1,4 @@
-// Why the pods of a Deployment are where they are, or wait.
+// Explains the placement of a Deployment's pods, or why they are pending.
 
 import type { Stored } from '../../kinds/kinds.ts';
 import type { ObjectView } from '../../objects/objects.ts';
@@ -12,7 +12,7 @@ import { pictureOf } from './cluster-snapshot.ts';
 import type { PictureParts } from './cluster-snapshot.ts';
 
 export interface DeploymentExplanation extends Explanation {
-  /** Where several zones run it. */
+  /** Present if the Deployment is spread over zones. */
   readonly zones?: readonly ZoneShare[];
 }
 
@@ -21,7 +21,7 @@ const podsOf = (view: ObjectView, { metadata }: Stored<'Deployment'>): readonly 
     .listOwnedBy('ReplicaSet', metadata?.uid ?? '')
     .flatMap((set) => view.listOwnedBy('Pod', set.metadata?.uid ?? ''));
 
-/** With what keeps the first of its waiting pods from each node of this zone. */
+/** Includes why the first pending pod fits on no node of this zone. */
 export function explainDeployment(
   parts: PictureParts,
   namespace: string,

@@ -1,4 +1,4 @@
-// Why something is where it is or waits, as an API resource that every peer answers from its own replica.
+// The API resource behind `skein why`: explains a placement or a pending pod, from this peer's replica.
 
 import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
 import type { Stored } from '../../kinds/kinds.ts';
@@ -92,7 +92,7 @@ function explainPodNamed(
   return { uids: [pod.metadata?.uid ?? ''], explanation };
 }
 
-/** With the events of its waiting pods, which tell when it was refused last. */
+/** Includes the Events of its pending pods, which show when scheduling last failed. */
 function explainJobNamed(
   parts: PictureParts,
   namespace: string,
@@ -126,7 +126,7 @@ interface ToldEvent {
   readonly count: number;
 }
 
-/** The oldest first. What was said of several pods in the same words is told once. */
+/** The oldest first. A message that several pods share appears once. */
 function eventsAbout(
   view: ObjectView,
   namespace: string,

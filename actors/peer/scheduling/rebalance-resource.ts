@@ -17,7 +17,7 @@ import { apiVersion, refuse, reply, timeText } from '../resources/extra-replies.
 
 const NAME = 'zone';
 const kind = 'Rebalance';
-/** What one answer may cost: some hundred milliseconds in a large zone. */
+/** Limits the work of one response to some hundred milliseconds in a large zone. */
 const LIMITS = { moves: 50, judgements: 50_000 };
 
 export interface RebalancePorts extends CandidateParts {

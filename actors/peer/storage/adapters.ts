@@ -25,7 +25,7 @@ export function createHostVolumeDisk(
   });
 }
 
-/** For what is mounted from elsewhere. */
+/** For network and block volumes. */
 export const createHostVolumeMounts = (
   driver: ContainerDriver,
   peerId: string,
@@ -59,7 +59,7 @@ function memoryDirectory(peerId: string): string | undefined {
     if (statfsSync(place).type !== TMPFS_MAGIC) continue;
     const own = `${place}/skein`;
     mkdirSync(own, { recursive: true, mode: 0o711 });
-    // In a place that is open to everybody, another user may have created the directory first.
+    // In a world-writable location, another user may have created the directory first.
     const found = lstatSync(own);
     if (found.isDirectory() && found.uid === 0 && (found.mode & 0o022) === 0) {
       return `${own}/${peerId}`;

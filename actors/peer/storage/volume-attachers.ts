@@ -1,4 +1,4 @@
-// Puts together who brings which volumes to this machine.
+// Lists the attachers of this machine's volume types: DRBD, NFS, iSCSI and CSI.
 
 import { ok } from '../../../runtime/index.ts';
 import { timestamp } from '../../kinds/meta/meta.ts';
@@ -58,7 +58,10 @@ export function openBroughtVolumes(
 const SHORTEST_SECONDS = 600;
 const USUAL_SECONDS = 3_600;
 
-/** As the status of a TokenRequest for each audience. They are signed anew each time, so that they last. */
+/**
+ * Returns the status of a TokenRequest for each audience. The tokens are signed again each time, so that they have
+ * their full lifetime.
+ */
 const tokensForDrivers =
   (
     nodeName: string,

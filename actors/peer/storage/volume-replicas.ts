@@ -1,4 +1,4 @@
-// Starts the keeper of this machine's copies of replicated volumes, which brings them to pods.
+// Starts the actor for this machine's DRBD volume replicas, which also attaches them for pods.
 
 import { ok } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
@@ -11,11 +11,11 @@ import { supervision } from '../supervision.ts';
 
 export interface Copies {
   readonly bringers: readonly VolumeBringer[];
-  /** Takes away what this machine has of them, once another one has the data. */
+  /** Removes this machine's replicas, once another machine has the data. */
   readonly leave: () => Promise<Result<void>>;
 }
 
-/** There are none where no machine is real. */
+/** Does nothing if the machine has no DRBD adapter. */
 export function openCopies(
   node: string,
   { pods: { copies: devices } }: PeerPorts,

@@ -1,4 +1,4 @@
-// How a peer tells the others the highest level of a zone that its program speaks.
+// Encodes the highest format level that a peer supports, which it publishes to other peers.
 //
 // It is a fact in the mesh, named `protocol` since before there were levels. The first release says 2.
 
@@ -9,6 +9,6 @@ const AHEAD = 1;
 
 export const protocolAt = (level: number): number => level + AHEAD;
 
-/** The level that a peer has told; undefined when nothing was heard of it yet. */
+/** The level that a peer has published; undefined if its facts have not arrived yet. */
 export const spokenLevel = ({ name, protocol }: NodeFacts): number | undefined =>
   name === undefined ? undefined : Math.max(FIRST_LEVEL, (protocol ?? 0) - AHEAD);

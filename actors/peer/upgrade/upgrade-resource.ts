@@ -1,4 +1,5 @@
-// The upgrade of the cluster as an API resource: reading shows who speaks which level, creating finishes it.
+// The upgrade of the cluster as an API resource: a read shows each peer's format level, and a create finishes the
+// upgrade.
 
 import type { Result } from '../../../runtime/index.ts';
 import { failed, SkeinError } from '../../../runtime/index.ts';

@@ -1,4 +1,4 @@
-// Decides whether the zone's level may rise: all its peers must speak the new one. Pure.
+// Decides whether the zone's format level may rise: all its peers must support the new one. Pure.
 //
 //   peers replaced one by one     the zone stays at its level: each peer may go back to its old program
 //   `skein upgrade finish`        one key in the log: from then on what is new is used, and older programs are refused
@@ -11,7 +11,7 @@ import { peersEnd, peersPrefix } from '../../zone/pki/records.ts';
 export interface UpgradingPeer {
   readonly name: string;
   readonly version: string | undefined;
-  /** The highest level that it speaks; undefined when it was not heard of yet. */
+  /** The highest level that the peer supports; undefined if that is not known yet. */
   readonly level: number | undefined;
   readonly isAlive: boolean;
 }
@@ -46,7 +46,7 @@ export function finishing(view: StoreView, level: number): Transaction {
   return { compare: [...compare, noneCame], success };
 }
 
-/** Only a user who may finish upgrades raises the level, and a leader only to what it speaks itself. */
+/** Only a user who may finish upgrades raises the level, and only to one that the leader supports. */
 export const levelRule: RecordRule = {
   prefix: levelKey,
   refuse: ({ before, value, isPinned }, { behalf }) => {
