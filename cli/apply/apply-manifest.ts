@@ -32,7 +32,7 @@ export interface ManifestPlace {
   readonly namespace: string;
   /** Whether a flag names the namespace. Manifests must not contradict it then. */
   readonly isNamespaceGiven: boolean;
-  /** Accepts objects whose name the server makes up. Only new objects can have such a name. */
+  /** Accepts objects with `generateName` and no name. Only new objects can be like that. */
   readonly mayLackName?: boolean;
 }
 
@@ -177,8 +177,8 @@ export async function applyManifest(
 }
 
 /**
- * The result in a dry run of the client, without sending the manifest. Like kubectl, it does not tell then whether
- * anything would change.
+ * The outcome of a client-side dry run, which does not send the manifest. Like kubectl, it cannot say whether anything
+ * would change.
  */
 export async function foreseenOutcome(client: Client, placed: Placed): Promise<Outcome> {
   const path = pathOf(placed.resource, placed.namespace, placed.manifest.name);

@@ -1,4 +1,5 @@
-// The kinds that the definitions among some manifests bring, so that one file may hold a kind and its objects.
+// The kinds that the CustomResourceDefinitions among the manifests define, so that one file may hold a kind and its
+// objects.
 
 import type { Resource } from '../client/resources.ts';
 import type { Manifest } from './manifests.ts';
@@ -16,7 +17,7 @@ interface Definition {
   };
 }
 
-/** What the server serves once it has these definitions. It judges them itself. */
+/** The resources that the server serves once it has these definitions. Validating them is left to the server. */
 export const definedKinds = (manifests: readonly Manifest[]): readonly Resource[] =>
   manifests
     .filter(({ kind }) => kind === 'CustomResourceDefinition')

@@ -11,11 +11,11 @@ import { readManifests } from './manifests.ts';
 
 interface Choice {
   readonly isWanted?: (manifest: Manifest) => boolean;
-  /** Accepts objects whose name the server makes up. */
+  /** Accepts objects with `generateName` and no name. */
   readonly mayLackName?: boolean;
 }
 
-/** Returns the objects in order. One that is of no served kind is reported, and does not hold up the others. */
+/** Returns the objects in order. An object of an unknown kind is reported, and does not hold up the others. */
 export async function filedObjects(
   invocation: Invocation,
   { isWanted = () => true, mayLackName = false }: Choice = {},

@@ -9,7 +9,7 @@ import { textsOf } from './manifest-text.ts';
 export interface Manifest {
   readonly apiVersion: string;
   readonly kind: string;
-  /** Empty when the server is to make one up, from metadata.generateName. */
+  /** Empty if the server generates the name from metadata.generateName. */
   readonly name: string;
   /** Empty when the manifest has no namespace. */
   readonly namespace: string;

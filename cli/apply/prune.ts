@@ -49,8 +49,8 @@ export interface Pruned {
 }
 
 /**
- * The objects to delete: they were applied earlier, match the labels, and are in a namespace of the manifests, but in
- * none of these.
+ * The objects to prune: they were applied earlier, match the labels, and are in a namespace of the manifests, but in no
+ * manifest.
  */
 export async function forgottenObjects(
   client: Client,

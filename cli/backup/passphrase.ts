@@ -1,5 +1,5 @@
-// Finds the passphrase of a backup: in a file, in the environment, or from the person at the terminal. Never in an
-// argument, which other users of the machine can read.
+// Reads the passphrase of a backup from a file, the environment or a prompt. Never from an argument, which other users
+// of the machine can read.
 
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -30,7 +30,7 @@ export async function givenPassphrase(
   return given === undefined ? undefined : lineOf(given);
 }
 
-/** Asks the person if there is none. Throws a usage error if nobody is there. */
+/** Prompts if no passphrase was given. Throws a usage error without a terminal. */
 export async function neededPassphrase(args: Arguments, terminal: Terminal): Promise<string> {
   const given = await givenPassphrase(args, terminal);
   if (given !== undefined) return given;
@@ -57,7 +57,7 @@ function readFile(file: string, terminal: Terminal): string {
 /** Editors and `echo` end a file with a line break. */
 const lineOf = (text: string): string => text.replace(/\r?\n$/, '');
 
-/** What is typed does not show. */
+/** The input is not echoed. */
 async function prompt({ input, errStream, interrupted: signal }: Terminal): Promise<string> {
   const nowhere = new Writable({ write: (_chunk, _encoding, done) => done() });
   errStream.write('Passphrase of the backup: ');

@@ -1,4 +1,4 @@
-// What `skein up --restore` asks before it founds a cluster again: the passphrase, and that the old machines are gone.
+// The prompts of `skein up --restore`: the passphrase, and the confirmation that the old machines are gone.
 
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -24,8 +24,8 @@ const QUESTION =
   'Are all of them gone for good? Type yes: ';
 
 /**
- * The options with what --restore asks for. A data directory that has a member already needs neither passphrase nor
- * answer.
+ * Adds the answers for --restore to the options. A data directory that already has a member needs neither passphrase
+ * nor confirmation.
  */
 export async function withRestoration(
   invocation: Invocation,

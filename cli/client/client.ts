@@ -6,9 +6,11 @@ import { trusting } from '../../runtime/index.ts';
 import { CommandFailure, EXIT, unreachablePeer } from '../shell/failure.ts';
 import type { PeerAccess } from '../kubeconfig/kubeconfig.ts';
 
-/** A machine that says nothing in this time is away. A peer that does not complete the handshake is skipped. */
+/**
+ * A machine that does not respond in this time is unreachable. A peer that does not complete the handshake is skipped.
+ */
 const CONNECT_MS = 3_000;
-/** The time limit for answers; slower commands set their own. */
+/** The timeout for responses; slower commands set their own. */
 const ANSWER_MS = 30_000;
 /** The largest answer that is read into memory. */
 const ANSWER_LIMIT_BYTES = 256 * 1024 * 1024;
@@ -30,7 +32,7 @@ export interface Client {
   readonly json: <T = Json>(request: Request) => Promise<T>;
   /** Returns the answer as a stream, which ends when `signal` aborts. */
   readonly stream: (request: Request, signal?: AbortSignal) => Promise<IncomingMessage>;
-  /** Returns the answer whatever its status, for those who pass it on. Throws only when no peer answers. */
+  /** Returns the response whatever its status, for callers that proxy it. Throws only if no peer responds. */
   readonly answer: (request: Request, signal?: AbortSignal) => Promise<IncomingMessage>;
   /** The peer that answered last, or that is asked first. */
   readonly peer: () => PeerAccess;
@@ -110,7 +112,8 @@ function send(
             }),
       },
     });
-    // Not as an option of the request: that gives the connection an error, for which nobody listens once all is read.
+    // The signal is not passed as an option of the request: that would emit an error on the connection, for which
+    // nobody listens once the response is read.
     const end = (): void => void outgoing.destroy();
     signal?.addEventListener('abort', end, { once: true });
     outgoing.on('close', () => signal?.removeEventListener('abort', end));
@@ -127,7 +130,7 @@ function send(
     allow(CONNECT_MS);
     outgoing.on('socket', (socket) => {
       if (outgoing.reusedSocket) return onConnected();
-      // The machine is there, and its peer is busy.
+      // The machine accepted the connection, so its peer is only busy.
       if (!hasNext) socket.once('connect', () => allow(ANSWER_MS));
       socket.once('secureConnect', onConnected);
     });
@@ -234,7 +237,7 @@ export function createClient(options: ClientOptions): Client {
     );
   };
 
-  /** A peer may name another one that can answer. It knows that one by its membership, so its word is enough. */
+  /** A peer may refer the client to another peer. It knows that peer as a member, so the referral is trusted. */
   const askThere = async (
     request: Request,
     location: string,

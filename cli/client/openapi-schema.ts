@@ -29,7 +29,10 @@ export interface Schemas {
   /** Follows references, lists and maps to the schema that contains further fields. */
   readonly inner: (schema: Schema) => Schema;
   readonly typeOf: (schema: Schema) => string;
-  /** All that is said of the schema and of what it refers to, each text on lines of its own; empty if nothing is. */
+  /**
+   * The descriptions of the schema and of the schemas that it refers to, each on lines of its own; empty if there are
+   * none.
+   */
   readonly descriptionOf: (schema: Schema) => string;
 }
 

@@ -26,7 +26,7 @@ export interface Session {
 
 export interface ZonePart {
   readonly zone: string;
-  /** Why it cannot be asked, where it cannot. */
+  /** A failure if the zone cannot be reached. */
   readonly client: Client | CommandFailure;
 }
 
@@ -52,7 +52,7 @@ async function locate(peers: readonly PeerAccess[], name: string, note: (words: 
   }
 }
 
-/** The value of --zone that stands for each of them. */
+/** The value of --zone that means every zone. */
 export const ALL_ZONES = 'all';
 
 /** A client for each zone, or why there is none. */

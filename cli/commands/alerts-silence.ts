@@ -1,4 +1,4 @@
-// `skein alerts silence`, `skein alerts unsilence`: hear nothing for a while about what is known.
+// `skein alerts silence`, `skein alerts unsilence`: suppress notifications about known alerts for a while.
 
 import type { Command } from '../shell/command.ts';
 import { selectorFlag } from '../shell/command.ts';

@@ -1,4 +1,4 @@
-// `skein alerts to`, `skein alerts test`: whom the cluster tells what is wrong, and whether that arrives.
+// `skein alerts to`, `skein alerts test`: add an alert receiver, and send it a test notification.
 
 import type { Client } from '../client/client.ts';
 import type { Command } from '../shell/command.ts';
@@ -9,7 +9,7 @@ const SECRETS = '/api/v1/namespaces/kube-system/secrets';
 /** A receiver has 15 s to answer. */
 const PATIENCE_MS = 25_000;
 
-/** What listens there, as far as an address tells. */
+/** Guesses the type of receiver from its URL. */
 export function receiverType({ protocol, hostname, pathname }: URL): string {
   if (protocol === 'smtp:' || protocol === 'smtps:') return 'email';
   if (hostname === 'hooks.slack.com' || pathname.endsWith('/slack')) return 'slack';
@@ -18,7 +18,7 @@ export function receiverType({ protocol, hostname, pathname }: URL): string {
   return pathname.endsWith('/api/v2/alerts') ? 'alertmanager' : 'webhook';
 }
 
-/** What only the receiver may know: the address itself where it is a password. */
+/** The receiver's secret: a token, or the URL itself if that is a credential. */
 function secretOf(url: URL, type: string, token: string | undefined) {
   const { username, password } = url;
   const isSecret = type === 'slack' || type === 'heartbeat';
@@ -88,7 +88,7 @@ export const alertsToCommand: Command = {
     const { client } = await session();
     const path = `${SKEIN_API}/alertreceivers`;
     try {
-      // Nothing is left behind if it is refused.
+      // A dry run comes first, so that a refusal leaves no Secret behind.
       await client.json({ method: 'POST', path: `${path}?dryRun=All`, body: receiver });
       if (data !== undefined) {
         const metadata = { name: secretName, namespace: 'kube-system' };

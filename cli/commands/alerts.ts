@@ -1,4 +1,4 @@
-// `skein alerts`: what is wrong for so long that somebody has to know, since when, and who was told.
+// `skein alerts`: lists firing alerts, since when they fire, and which receivers were notified.
 
 import type { Client } from '../client/client.ts';
 import type { Command } from '../shell/command.ts';
@@ -67,7 +67,7 @@ export function alertsText(alerts: readonly AlertObject[], nowMs: number): strin
   return `${formatTable([HEADER, ...rows])}\n${details.join('')}`;
 }
 
-/** Undefined for somebody who may not know it. */
+/** Undefined if the user may not list receivers. */
 async function receivers(client: Client): Promise<number | undefined> {
   try {
     return (await client.json<List<unknown>>({ path: `${SKEIN_API}/alertreceivers` })).items.length;

@@ -28,7 +28,7 @@ const BEGUN = `The new authority signs, and the old one is still trusted. Before
 Then end it: skein authority rotate --finish
 `;
 
-/** An old kubeconfig would end with the old keys, before anybody could print a new one with it. */
+/** An old kubeconfig would stop working with the old keys, before the user could print a new one with it. */
 async function checkKubeconfig(client: Client): Promise<void> {
   const { status } = await client.json<Rotation>({ path: `${PATH}/current` });
   const { authority } = client.peer();

@@ -1,4 +1,4 @@
-// `skein backup schedule`: has the cluster make backups by itself, shows how that goes, and ends it.
+// `skein backup schedule`: sets, shows or removes the schedule of automatic backups.
 
 import type { Client } from '../client/client.ts';
 import type { Command, Invocation } from '../shell/command.ts';

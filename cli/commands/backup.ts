@@ -1,4 +1,4 @@
-// `skein backup`: writes the whole state of the cluster and its keys to one encrypted file, while everything goes on.
+// `skein backup`: writes the whole state of the running cluster and its keys to one encrypted file.
 //
 //   FILE.part --complete, synced, read back with the passphrase--> FILE
 
@@ -52,7 +52,7 @@ async function backup(invocation: Invocation): Promise<number> {
   return isAsked && left.length > 0 ? EXIT.refused : EXIT.done;
 }
 
-/** The file has its name only when it is whole. */
+/** The file gets its final name only when it is complete. */
 async function fetchTo(
   path: string,
   client: Client,

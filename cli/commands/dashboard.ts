@@ -15,8 +15,7 @@ const LARGEST_PORT = 65_535;
 const PAGE = '/ui/';
 
 /**
- * A client that goes on to the other peers when one dies, also where the kubeconfig names only one. Whoever chose a peer
- * keeps to it.
+ * A client that fails over to other peers, even if the kubeconfig names only one. With --peer it stays with that peer.
  */
 async function clientOfAll({ args, terminal, session }: Invocation): Promise<Client> {
   const { client } = await session();

@@ -1,4 +1,4 @@
-// `skein evacuate ZONE`: lets the other zones run all copies of one, and shows before what that means.
+// `skein evacuate ZONE`: moves all replicas of a zone to the other zones, after showing the plan.
 
 import type { Command } from '../shell/command.ts';
 import { EXIT, wrongUsage } from '../shell/failure.ts';

@@ -103,7 +103,7 @@ async function subjectOf({ args, session }: Invocation): Promise<Subject | undef
 const selectorOf = (subject: Subject | undefined): string | undefined =>
   subject && `involvedObject.kind=${subject.kind},involvedObject.name=${subject.name}`;
 
-/** With those that the cluster has let go, if `--since` asks for them. */
+/** Adds archived Events that the store has already deleted, if `--since` asks for them. */
 async function withPast(
   invocation: Invocation,
   namespace: string | undefined,

@@ -1,4 +1,5 @@
-// `skein first-flight`, also `npm start`: runs three peers and an example on this machine until Ctrl-C.
+// `skein first-flight`, also `npm start`: runs a demo cluster of three peers and an example on this machine until
+// Ctrl-C.
 
 import { join } from 'node:path';
 import { packageProgram } from '../../runtime/index.ts';
@@ -27,12 +28,13 @@ export const firstFlightCommand: Command = {
     const { SKEIN_MESH_PORT, SKEIN_API_PORT, npm_lifecycle_event } = terminal.environment;
     terminal.goOnUnread();
     return fly({
-      // Peers keep their zone, so each kind of flight has peers of its own.
+      // Peers keep their zone, so each kind of demo has peers of its own.
       directory: join(terminal.directory, '.skein', ...(zones === undefined ? [] : ['zones'])),
       kubeconfig: join(terminal.directory, '.skein', 'kubeconfig'),
       hasZones: zones !== undefined,
       program: packageProgram('dist/program/skein.js'),
-      // In a clone there is no other name for it. `--no`: the public registry has a package of somebody else's by this one.
+      // In a clone, `skein` is not on the PATH. `--no` keeps npx from installing an unrelated public package of that
+      // name.
       skein: npm_lifecycle_event === 'start' ? 'npx --no skein' : 'skein',
       pinned: {
         mesh: pinnedPort('--mesh-port', args.text('mesh-port') ?? SKEIN_MESH_PORT),

@@ -30,7 +30,7 @@ interface Wish {
   readonly sorting: Sorting | undefined;
 }
 
-/** Whom to ask: the zone of the session, or each with `--zone all`. */
+/** A zone to query: that of the session, or each zone with `--zone all`. */
 interface Part {
   readonly zone?: string;
   readonly client: Client | CommandFailure;
@@ -54,11 +54,11 @@ function softFailure(error: unknown, all: readonly Asked[], { zone }: Part): Com
   return failure;
 }
 
-/** An object that one zone has is not missed in the others. */
+/** An object that one zone has is not reported as missing in the others. */
 const missed = (failures: readonly CommandFailure[], isFound: boolean) =>
   isFound ? failures.filter((failure) => !isNotFound(failure)) : failures.slice(0, 1);
 
-/** Where an object of several zones was found. */
+/** Says in which zone an object was found, when several are queried. */
 const ZONE_ANNOTATION = 'skein.dev/zone';
 
 const inZone = (found: Found, zone: string | undefined): Found => {

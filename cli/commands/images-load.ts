@@ -1,4 +1,4 @@
-// `skein images load` and `skein images unload`: images from a file, for places without a registry.
+// `skein images load` and `skein images unload`: images from a file, for sites without a registry.
 //
 //   FILE --> unpacked beside other temporary files --> blobs, in pieces, to one peer --> a name for the whole
 
@@ -18,7 +18,7 @@ import { bytesText } from '../output/amounts.ts';
 const LOAD = 'images load';
 const UNLOAD = 'images unload';
 const PATH = '/apis/skein.dev/v1/loadedimages';
-/** In base64 it is within what the API takes. */
+/** In base64, a chunk is still within the API's limit for a body. */
 const PIECE_BYTES = 2 << 20;
 
 interface LoadedList {
@@ -30,7 +30,7 @@ interface LoadedList {
 
 const bodyOf = (spec: object) => ({ apiVersion: 'skein.dev/v1', kind: 'LoadedImage', spec });
 
-/** What was unpacked must go before the command ends. */
+/** Throws, so that the unpacked files are removed before the command exits. */
 function endIf(interrupted: AbortSignal): void {
   if (interrupted.aborted) throw refused('Interrupted. Load the file again to go on from there.');
 }
@@ -46,7 +46,7 @@ async function unpack(path: string, directory: string, signal: AbortSignal): Pro
   }
 }
 
-/** Goes on where an earlier try ended. */
+/** Resumes where an earlier attempt ended. */
 async function send(
   client: Client,
   { digest, sizeBytes, content }: ArchivedBlob,
@@ -130,7 +130,7 @@ export const imagesUnloadCommand: Command = {
     if (name === undefined || more.length > 0) throw wrongUsage('Name one image.', UNLOAD);
     const { client } = await session();
     const { items } = await client.json<LoadedList>({ path: PATH });
-    // The list has whole names, and people leave out what is usual.
+    // The list has fully qualified names, and users leave out the default registry and tag.
     const isMeant = (image: string): boolean =>
       [name, `docker.io/${name}`, `docker.io/library/${name}`].some(
         (one) => one === image || `${one}:latest` === image,

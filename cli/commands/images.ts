@@ -1,4 +1,4 @@
-// `skein images` and `skein images set`: which peer has which images, and how they come to the cluster.
+// `skein images` and `skein images set`: which peer has which images, and the settings for pulling them.
 
 import type { Command } from '../shell/command.ts';
 import { wrongUsage } from '../shell/failure.ts';
@@ -21,7 +21,7 @@ interface ImageList {
     readonly name: string;
     readonly images?: number;
     readonly usedBytes?: number;
-    /** Names of loaded images that it keeps. */
+    /** The names of the loaded images that the peer stores. */
     readonly loaded?: readonly string[];
     readonly why?: string;
   }[];

@@ -1,4 +1,4 @@
-// `skein logs`: prints what containers write or wrote: of one pod, or found in the logs of all peers.
+// `skein logs`: prints the logs of one pod, or searches the logs of all peers.
 
 import { pipeline } from 'node:stream/promises';
 import type { Client } from '../client/client.ts';
@@ -102,7 +102,7 @@ async function printFound(
   return lines.length;
 }
 
-/** If the pod's machine does not answer, another one may have a copy of what it wrote. */
+/** If the pod's node does not respond, another node may have a replica of its log. */
 async function printLogOrCopy(
   invocation: Invocation,
   session: Session,
@@ -127,7 +127,7 @@ async function printLogOrCopy(
   }
 }
 
-/** The pods that are there. Of one that is gone, what it wrote is printed instead. */
+/** Returns the pods that exist. For a deleted pod, its archived log is printed instead. */
 async function podsOrPast(
   invocation: Invocation,
   session: Session,

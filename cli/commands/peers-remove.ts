@@ -5,7 +5,10 @@ import type { Command } from '../shell/command.ts';
 import { EXIT, wrongUsage } from '../shell/failure.ts';
 import { PEERS_PATH } from './peers.ts';
 
-/** Empty also if this user may not list volumes, or the removed peer was the one that is asked: `skein doctor` tells. */
+/**
+ * Also empty if this user may not list volumes, or the client was connected to the removed peer. `skein doctor` reports
+ * the claims then.
+ */
 async function lostClaimsText(client: Client, node: string): Promise<string> {
   const { items } = await client
     .json<{ readonly items: readonly object[] }>({ path: '/api/v1/persistentvolumes' })

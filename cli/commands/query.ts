@@ -1,4 +1,4 @@
-// `skein query`: asks all peers about their metrics, in PromQL.
+// `skein query`: evaluates a PromQL query over the metrics of all peers.
 
 import { json } from 'node:stream/consumers';
 import type { Command, Invocation } from '../shell/command.ts';
@@ -20,7 +20,7 @@ interface Said {
     readonly result: readonly FoundSeries[] | readonly [number, string];
   };
   readonly error?: string;
-  /** Of a refusal, which is a Status. */
+  /** Present in an error response, which is a Status. */
   readonly message?: string;
   readonly warnings?: readonly string[];
   readonly infos?: readonly string[];

@@ -1,4 +1,4 @@
-// `skein rebalance`: has pods moved to better nodes, slowly, and says which would move and why.
+// `skein rebalance`: turns on the slow movement of pods to better nodes, and shows which would move and why.
 
 import type { Command } from '../shell/command.ts';
 import { agoText } from '../shell/durations.ts';

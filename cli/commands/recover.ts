@@ -1,4 +1,4 @@
-// `skein recover`: continues from this machine's copy of a zone whose quorum is lost for good.
+// `skein recover`: recovers a zone that has permanently lost its quorum, from this machine's Raft replica.
 //
 //   survey printed --dry run--> end
 //                  --yes, or a person says so--> the log is a new replica's, alone in a new epoch --> `skein up`

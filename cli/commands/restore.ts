@@ -1,4 +1,4 @@
-// `skein restore`: brings back what somebody deleted, from a backup, in a cluster that goes on.
+// `skein restore`: restores deleted objects from a backup into a running cluster.
 
 import { resolve } from 'node:path';
 import type { Client } from '../client/client.ts';
@@ -25,7 +25,7 @@ const RESTORED = 'restored';
 
 interface Settings {
   readonly isDryRun: boolean;
-  /** Also writes over what is there. */
+  /** Also overwrites existing objects. */
   readonly overwrites: boolean;
 }
 
@@ -73,7 +73,7 @@ async function restore(invocation: Invocation): Promise<number> {
       terminal.err(`${name}: ${failure.message}\n`);
       continue;
     }
-    // Before the pods that use it are there.
+    // The files are restored before the pods that use the claim are created.
     if (claim === undefined || done === LEFT || settings.isDryRun) continue;
     const isNew = done === RESTORED;
     const path = pathOf(resource, claim.namespace, claim.name);
@@ -90,7 +90,7 @@ async function restore(invocation: Invocation): Promise<number> {
   return failures[0]?.exitCode ?? EXIT.done;
 }
 
-/** Ends the command: programs that are restored after a claim would begin without its data, or with a part of it. */
+/** Ends the command, because workloads that are restored after a claim would start with missing or partial data. */
 async function withoutData(
   name: string,
   file: string,
@@ -110,7 +110,7 @@ async function withoutData(
   );
 }
 
-/** Reads them from the file. Refuses if one that was named is not in it. */
+/** Reads the objects from the backup file. Refuses if a named object is not in it. */
 async function chosenObjects({ args, terminal, session }: Invocation): Promise<{
   readonly objects: readonly ApiObject[];
   readonly file: string;
@@ -194,7 +194,9 @@ async function bringBack(
   return found === undefined ? RESTORED : 'overwritten';
 }
 
-/** Rules get stricter from release to release. What was valid when it was stored comes back as it was. */
+/**
+ * Validation gets stricter from release to release. An object that was valid when it was stored is restored unchanged.
+ */
 async function writeBack(
   client: Client,
   method: 'POST' | 'PUT',
@@ -211,7 +213,7 @@ async function writeBack(
   }
 }
 
-/** Programs would find files that change under them. */
+/** Otherwise files would change under running programs. */
 async function refuseUsed(client: Client, namespace: string, claim: string): Promise<void> {
   const users = await podsWith(client, { namespace, name: claim });
   if (users.length === 0) return;

@@ -1,4 +1,4 @@
-// `skein spread`: has a namespace in several zones, and says what holds now.
+// `skein spread`: spreads a namespace over several zones, and shows the result.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Client } from '../client/client.ts';
@@ -7,7 +7,7 @@ import { EXIT, isNotFound, refused, wrongUsage } from '../shell/failure.ts';
 import type { ZoneObject } from './zones.ts';
 
 const NAME = 'spread';
-/** The zones agree within this time, or the user is told that they have not yet. */
+/** If the zones have not agreed within this time, the user is told so. */
 const PATIENCE_MS = 10_000;
 const LOOK_EVERY_MS = 250;
 
@@ -36,7 +36,7 @@ const sending = (method: string, path: string, body: unknown) => ({
   ...(method === 'PATCH' && { contentType: 'application/merge-patch+json' }),
 });
 
-/** Changes the object, or makes it. */
+/** Updates the object, or creates it. */
 async function put<T>(client: Client, path: string, name: string, body: object): Promise<T> {
   try {
     return await client.json<T>(sending('PATCH', `${path}/${name}`, body));
@@ -80,7 +80,7 @@ async function bindAdministrators(
   });
 }
 
-/** The Placement once the zones have answered it, or as it is after a while. */
+/** Returns the Placement once its status shows the zones' decision, or as it is at the timeout. */
 async function answered(client: Client, path: string, placed: Placement): Promise<Placement> {
   let found = placed;
   const isAnswered = (): boolean =>

@@ -1,4 +1,4 @@
-// `skein upgrade`: how far the upgrade of the cluster is, and what to do next. `skein upgrade finish`: raises its level.
+// `skein upgrade`: shows the progress of an upgrade and the next step. `skein upgrade finish`: raises the format level.
 
 import type { Command } from '../shell/command.ts';
 import { EXIT, wrongUsage } from '../shell/failure.ts';
@@ -8,17 +8,17 @@ import { cellText, formatTable } from '../output/table.ts';
 /** An object of kind Upgrade in skein.dev/v1. */
 export interface Upgrade {
   readonly status: {
-    /** The level of the cluster, and the newest that the peer that was asked speaks. */
+    /** The format level of the cluster, and the newest level that the responding peer supports. */
     readonly level: number;
     readonly newest: number;
     readonly peers: readonly {
       readonly name: string;
       readonly version?: string;
-      /** Absent for a peer that was not heard of yet. */
+      /** Absent for a peer whose level is not known yet. */
       readonly level?: number;
       readonly isAlive: boolean;
     }[];
-    /** What the cluster does once the upgrade is finished. */
+    /** The features that finishing the upgrade enables. */
     readonly brings: readonly string[];
     /** What must be done before it can be finished. */
     readonly missing?: string;

@@ -1,5 +1,5 @@
-// `skein why`: says why something waits, for each node what would help, what has happened to it, and of a Deployment that
-// zones share where its copies run; and whether network policies let one pod connect to another.
+// `skein why`: explains why an object is pending and what would help on each node, in which zones a spread Deployment
+// runs, and whether network policies let one pod connect to another.
 
 import type { Command } from '../shell/command.ts';
 import { namespaceFlag } from '../shell/command.ts';
@@ -21,7 +21,7 @@ interface Explanation {
       readonly reason?: string;
       readonly remedy?: string;
     }[];
-    /** Of a Deployment that several zones run. */
+    /** Present for a Deployment that is spread over zones. */
     readonly zones?: readonly {
       readonly zone: string;
       readonly copies: number;

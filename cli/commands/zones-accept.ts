@@ -1,4 +1,4 @@
-// `skein zones accept`: lets the copies go that the home of a namespace does not have any more.
+// `skein zones accept`: deletes mirrored objects that no longer exist in the namespace's home zone.
 
 import type { Command } from '../shell/command.ts';
 import { EXIT, wrongUsage } from '../shell/failure.ts';

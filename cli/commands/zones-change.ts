@@ -1,4 +1,4 @@
-// `skein zones remove` takes a lost zone out; `skein zones recover` goes on without the votes of lost ones.
+// `skein zones remove` removes a lost zone; `skein zones recover` continues without the votes of lost zones.
 
 import type { Command, Invocation } from '../shell/command.ts';
 import { EXIT, wrongUsage } from '../shell/failure.ts';

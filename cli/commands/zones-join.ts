@@ -1,4 +1,4 @@
-// `skein zones join`: ties a cluster that runs already to the zone of another peer.
+// `skein zones join`: federates a running cluster with the zone of another peer.
 
 import type { Command } from '../shell/command.ts';
 import { EXIT, refused, wrongUsage } from '../shell/failure.ts';

@@ -1,4 +1,4 @@
-// `skein zones late`: shows what this zone wrote as a home before it was lost, and its successor never saw.
+// `skein zones late`: shows the unreplicated writes that this zone accepted as a home zone before it was lost.
 
 import { writeYaml } from '../../runtime/index.ts';
 import type { Command } from '../shell/command.ts';

@@ -1,4 +1,4 @@
-// `skein zones open ZONE`: lets copies return to a zone that was emptied.
+// `skein zones open ZONE`: lets replicas return to a zone that was evacuated.
 
 import type { Command } from '../shell/command.ts';
 import { EXIT, wrongUsage } from '../shell/failure.ts';

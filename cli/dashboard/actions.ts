@@ -1,4 +1,4 @@
-// What somebody can do to a workload: the request, the right that it needs, and the line for a terminal that does the same.
+// The dashboard's actions on a workload: the API request, the permission that it needs, and the equivalent command.
 
 import { REVISION } from '../rollout/revision.ts';
 import { targetText } from './findings.ts';
@@ -6,9 +6,9 @@ import { apiPath } from './route.ts';
 import type { Workload } from './workloads.ts';
 
 export interface Deed {
-  /** On its button. */
+  /** The label of its button. */
   readonly name: string;
-  /** While it can still be taken back: `Restarting web`. */
+  /** Shown while the action can still be cancelled: `Restarting web`. */
   readonly doing: string;
   /** Afterwards: `web restarts`. */
   readonly done: string;
@@ -19,7 +19,7 @@ export interface Deed {
   readonly type?: string;
 }
 
-/** What a deed needs, as the API's reviews ask for it. */
+/** The permission that an action needs, in the form of an access review. */
 export type Need = Readonly<
   Record<'verb' | 'group' | 'resource' | 'subresource' | 'namespace' | 'name', string>
 >;
@@ -27,21 +27,21 @@ export type Need = Readonly<
 const MERGE = 'application/merge-patch+json';
 const ROLLED = ['Deployment', 'StatefulSet', 'DaemonSet'];
 const SCALED = ['Deployment', 'StatefulSet', 'ReplicaSet'];
-/** These are there without a controller that the dashboard reads. */
+/** The dashboard shows these kinds without a controller. */
 const ALONE = ['Pod', 'ReplicaSet'];
 
 export const canScale = ({ kind, controller }: Workload): boolean =>
   SCALED.includes(kind) && controller !== undefined;
 
-/** One that is paused makes no new version, whatever is changed. */
+/** A paused workload starts no rollout, whatever is changed. */
 export const canRoll = ({ kind, controller }: Workload): boolean =>
   ROLLED.includes(kind) && controller !== undefined && controller.spec?.paused !== true;
 
-/** Others are only known by their pods: nobody can say what is deleted there. */
+/** Other workloads are known only through their pods, so it is unclear what a deletion would remove. */
 export const canDelete = ({ kind, controller }: Workload): boolean =>
   controller !== undefined || ALONE.includes(kind);
 
-/** Tells versions apart. Undefined while its controller has not seen the last change. */
+/** Identifies the workload's revision. Undefined until its controller has observed the last change. */
 export function versionOf({ controller }: Workload): string | undefined {
   const { metadata, status } = controller ?? {};
   const generation = metadata?.generation ?? 0;
@@ -49,7 +49,7 @@ export function versionOf({ controller }: Workload): string | undefined {
   return [generation, metadata?.annotations?.[REVISION], status?.updateRevision].join(' ');
 }
 
-/** Whether somebody who wants both means one: he clicked twice, or corrected a number. */
+/** Whether two actions count as one: the user clicked twice, or corrected a number. */
 export const isSameDeed = (one: Deed, other: Deed): boolean =>
   one.name === other.name && one.path === other.path;
 
@@ -111,7 +111,7 @@ export function undoDeed(workload: Workload, revision: number, template: unknown
   };
 }
 
-/** Its pods go with it. */
+/** Also deletes its pods. */
 export const deleteDeed = (workload: Workload): Deed => ({
   name: 'Delete',
   doing: `Deleting ${workload.name}`,

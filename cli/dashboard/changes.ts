@@ -1,4 +1,4 @@
-// What changed lately, the newest first: what was made, rolled out, restarted or moved, and machines that came and went.
+// Lists recent changes, the newest first: creations, rollouts, restarts, moves, and machines that joined or left.
 
 import { plural } from './health.ts';
 import type { Controller, Happening, Node, Peer } from './objects.ts';
@@ -9,9 +9,9 @@ import { nameOf } from './workloads.ts';
 
 export interface Change {
   readonly time: string;
-  /** Several that did the same at the same time. */
+  /** The objects that had the same change at the same time. */
   readonly who: readonly string[];
-  /** Of one, and of several. */
+  /** The verb phrase in singular and plural. */
   readonly did: readonly [one: string, many: string];
 }
 
@@ -23,12 +23,12 @@ export interface Recent {
 }
 
 const HOUR_MS = 3_600_000;
-/** What happens within this time happens together. */
+/** Changes within this time are grouped. */
 const TOGETHER_MS = 60_000;
 const CHANGES_LIMIT = 20;
 const NAMES_LIMIT = 4;
 
-/** Events whose message says by itself what was done and why. */
+/** The reasons of Events whose message can be shown as it is. */
 const TOLD = new Set([
   'Evicted',
   'Preempted',
@@ -93,7 +93,7 @@ const ofEvent = (event: Happening): Change[] =>
     ? change(lastTimeOf(event), event.involvedObject?.name ?? '', event.message ?? '')
     : [];
 
-/** Joins neighbours that did the same at the same time. */
+/** Merges adjacent changes of the same kind and time. */
 function together(changes: readonly Change[]): readonly Change[] {
   const joined: Change[] = [];
   for (const next of changes) {
@@ -108,7 +108,7 @@ function together(changes: readonly Change[]): readonly Change[] {
   return joined;
 }
 
-/** Of the last hour. */
+/** The changes of the last hour. */
 export function changesOf(
   { workloads, nodes, peers, events }: Recent,
   nowMs: number,

@@ -1,4 +1,4 @@
-// What the API's events tell of a workload, the newest first.
+// The Events of a workload, the newest first.
 
 import type { Happening } from './objects.ts';
 import { lastTimeOf } from './objects.ts';
@@ -13,7 +13,7 @@ export interface Told {
 
 const EVENTS_LIMIT = 20;
 
-/** Of the workload, its pods, and what is between them. What was said of several in the same words is told once. */
+/** Covers the workload, its pods, and the objects between them. A message that several share appears once. */
 export function eventsAbout(
   { namespace, kind, name, pods }: Workload,
   events: readonly Happening[],

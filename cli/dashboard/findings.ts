@@ -1,4 +1,4 @@
-// What is not as it should be, worst first, each with why and what to do; and the one sentence that sums it up.
+// The dashboard's findings, worst first, each with its cause and remedy, and a summary of one sentence.
 
 import type { Health } from './health.ts';
 import { asSentence, byHealth, plural } from './health.ts';
@@ -8,20 +8,20 @@ import type { Workload } from './workloads.ts';
 import { stateText } from './workloads.ts';
 
 export interface Finding {
-  /** The same for as long as the same is wrong. */
+  /** Stable for as long as the problem lasts. */
   readonly id: string;
   readonly health: Exclude<Health, 'well' | 'busy'> | 'note';
   readonly title: string;
   readonly why?: string;
   readonly remedy?: string;
-  /** The line for a terminal that leads on. */
+  /** A command for the next step. */
   readonly command?: string;
   /** The workload that it is about. */
   readonly workload?: string;
-  /** A pod of which the scheduler can say more. */
+  /** A pending pod that the scheduler can explain. */
   readonly waiting?: { readonly namespace: string; readonly name: string };
   readonly since?: string;
-  /** Who knows of it, and why nobody is told. */
+  /** Who silenced the alert, and why. */
   readonly silencedBy?: string;
 }
 
@@ -135,7 +135,7 @@ const ofMachine = ({ name, health, word, why, since }: Machine): Finding[] =>
       ]
     : [];
 
-/** A remedy of the doctor may be a command, alone or in its words. */
+/** Extracts the command from a remedy of the doctor, if it has one. */
 const commandIn = (remedy: string): string | undefined =>
   /`((?:skein|kubectl) [^`]+)`/.exec(remedy)?.[1] ?? /^(?:skein|kubectl) .+$/.exec(remedy)?.[0];
 
@@ -152,7 +152,7 @@ function ofDoctor({ severity, sentence, remedy = '' }: DoctorFinding): Finding {
 
 const ORDER: readonly Finding['health'][] = ['fault', 'attention', 'note'];
 
-/** Why nobody is told of a finding, by its id. */
+/** The silence of each finding, by the finding's id. */
 const silencesOf = (alerts: readonly SilentAlert[]): ReadonlyMap<string, string> =>
   new Map(
     alerts.flatMap(({ metadata = {}, spec = {}, status = {} }) => {
@@ -162,7 +162,7 @@ const silencesOf = (alerts: readonly SilentAlert[]): ReadonlyMap<string, string>
     }),
   );
 
-/** The worst first. What the doctor says of a machine that is away is one thing with that. */
+/** The worst first. The doctor's findings about an unreachable machine are merged with the finding for that machine. */
 export function findingsOf(
   machines: readonly Machine[],
   workloads: readonly Workload[],
@@ -192,7 +192,7 @@ export interface Verdict {
   readonly sentence: string;
 }
 
-/** One sentence for the whole cluster. With no machines, the person may not see them. */
+/** One sentence for the whole cluster. An empty list of machines may mean that the user may not list them. */
 export function verdictOf(
   findings: readonly Finding[],
   machines: readonly Machine[],

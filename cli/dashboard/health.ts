@@ -1,6 +1,6 @@
-// How well something is, in four steps, and the words for counts.
+// The four levels of health, and helpers for counts and sentences.
 
-/** `busy` changes as it should; `attention` works, but not as wanted; `fault` does not work. */
+/** `busy`: changing as intended. `attention`: works, but degraded. `fault`: does not work. */
 export type Health = 'well' | 'busy' | 'attention' | 'fault';
 
 const ORDER: readonly Health[] = ['fault', 'attention', 'busy', 'well'];
@@ -12,7 +12,7 @@ export const byHealth = (one: Health, other: Health): number =>
 export const plural = (count: number, one: string, many = `${one}s`): string =>
   `${count} ${count === 1 ? one : many}`;
 
-/** With a full stop, as a sentence ends. */
+/** Adds a full stop if there is none. */
 export const asSentence = (text: string): string => {
   const trimmed = text.trim();
   if (trimmed === '') return '';

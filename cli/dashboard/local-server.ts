@@ -1,4 +1,4 @@
-// The server of `skein dashboard`: a door on loopback through which one browser asks peers as the kubeconfig's user.
+// The server of `skein dashboard`: a proxy on loopback through which one browser calls peers as the kubeconfig's user.
 //
 //   link with a word --the page gives it back once--> token --in each request--> the first peer that answers
 //
@@ -22,17 +22,17 @@ const ROOT = '/ui/';
 const FILE = /^\/ui\/(?:\w+\.\w+)?$/;
 const WORD_BYTES = 24;
 const BODY_LIMIT_BYTES = 1024 * 1024;
-/** How long a peer may take to begin its answer: the doctor asks all machines first. */
+/** The timeout for a peer to begin its response. The doctor queries all machines first. */
 const ANSWER_MS = 60_000;
-/** The close code of a stream that a peer refused is this and its HTTP status. */
+/** A stream that a peer refused closes with this code plus the HTTP status. */
 const REFUSED_BASE = 4_000;
 const BROKEN = 1_011;
 
-/** Names of subprotocols: the one that both speak, and the one that carries the token. */
+/** The WebSocket subprotocols: the real one, and the one that carries the token. */
 const SPOKEN = 'skein.lines';
 const TOKEN_PREFIX = 'skein.token.';
 
-/** What a page needs of an answer. */
+/** The response headers that the page needs. */
 const PASSED_HEADERS = [
   'cache-control',
   'content-security-policy',
@@ -45,7 +45,7 @@ const PASSED_HEADERS = [
 ];
 
 export interface LocalDoor {
-  /** An address that opens the dashboard once. */
+  /** A URL that opens the dashboard once. */
   readonly link: () => string;
   readonly close: () => Promise<void>;
 }
@@ -100,7 +100,7 @@ async function listen(server: Server, port: number): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-/** Sends what the peer says as messages, no faster than the browser takes them. */
+/** Relays the peer's response as WebSocket messages, with backpressure. */
 async function tell(socket: WebSocket, client: Client, message: IncomingMessage): Promise<void> {
   const ended = new AbortController();
   socket.once('close', () => ended.abort());
@@ -120,19 +120,19 @@ async function tell(socket: WebSocket, client: Client, message: IncomingMessage)
     }
     socket.close();
   } catch {
-    // The peer is gone, or the browser: whoever is left asks again.
+    // The peer or the browser is gone. The browser reconnects if it is still there.
     socket.close(BROKEN);
   }
 }
 
-/** Opens the door. With port 0 the system chooses one. */
+/** Starts the server. With port 0 the system chooses one. */
 export async function openLocalDoor(client: Client, wantedPort: number): Promise<LocalDoor> {
   const token = newWord();
   const words = new Set<string>();
   const sockets = new WebSocketServer({ noServer: true, handleProtocols: () => SPOKEN });
   const server = createServer();
   const port = await listen(server, wantedPort);
-  /** A name of somebody else that leads here would make his page one of ours. */
+  /** Prevents DNS rebinding: under another host name, a foreign page would have the same origin as this server. */
   const isMeant = ({ headers }: IncomingMessage): boolean =>
     headers.host === `${HOST}:${port}` || headers.host === `localhost:${port}`;
 

@@ -1,4 +1,4 @@
-// What somebody types to search logs, as the question that the API takes, and which parts of a line are meant by it.
+// Turns the text of the log search field into an API query, and finds the parts of a line to highlight.
 //
 //   timeout -health "no route" /5\d\d/ deploy/web namespace:shop pod:web-0 node:peer-1 label:app=web
 
@@ -65,11 +65,11 @@ const FLAGS: Readonly<Record<string, string>> = {
   since: '--since',
 };
 
-/** As a shell takes it for one word. */
+/** Quotes a text as one shell argument. */
 const quoted = (text: string): string =>
   /^[\w.,:/=@%+-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;
 
-/** The line for a terminal that asks the same. */
+/** The equivalent `skein logs` command. */
 export function searchLine(question: URLSearchParams): string {
   const [namespace, kind, pod] = ['namespace', 'kind', 'pod'].map((name) => question.get(name));
   const workload = kind && `${kind.toLowerCase()}/${question.get('name')}`;
@@ -90,7 +90,7 @@ export interface Piece {
 
 const escaped = (text: string): string => text.replace(/[.*+?^${}()|[\]\\]/g, '\\$&');
 
-/** Cuts a line where one of the texts stands that were asked for. Those without a capital letter count in any case. */
+/** Splits a line at the search terms. Terms without a capital letter match in any case. */
 export function piecesOf(line: string, contains: readonly string[]): readonly Piece[] {
   if (contains.length === 0) return [{ text: line, isMeant: false }];
   const isExact = contains.some((text) => text !== text.toLowerCase());
@@ -111,7 +111,7 @@ export interface LogLine {
   readonly text: string;
   /** The pod is no longer there. */
   readonly gone?: boolean;
-  /** Not a line of the log: it says what is missing here. */
+  /** Not a log line, but a note about missing lines. */
   readonly gap?: boolean;
 }
 
@@ -129,11 +129,11 @@ export interface LogEnd {
   readonly until?: string;
 }
 
-/** Tells lines apart. */
+/** Identifies a line. */
 export const lineKey = ({ time, pod, container, text }: LogLine): string =>
   [time, pod, container, text].join(' ');
 
-/** Newer lines behind older ones, without those that both have. */
+/** Appends newer lines to older ones, without duplicates. */
 export function joinLines(
   older: readonly LogLine[],
   newer: readonly LogLine[],

@@ -1,4 +1,4 @@
-// The machines of the cluster, from their Nodes and from what peers tell each other.
+// The machines of the cluster, from their Nodes and the facts of their peers.
 
 import type { Health } from './health.ts';
 import { byHealth } from './health.ts';
@@ -10,9 +10,9 @@ export interface Machine {
   readonly health: Health;
   readonly word: string;
   readonly why?: string;
-  /** Since when it is so, as the API writes times. */
+  /** When this state began, in RFC 3339. */
   readonly since?: string;
-  /** Parts of 1. */
+  /** Fractions between 0 and 1. */
   readonly cpu?: number;
   readonly memory?: number;
   readonly pods: number;
@@ -71,7 +71,7 @@ export function machinesOf(
       const { cpu, memory } = peer?.status?.load ?? {};
       const limit = Number(node?.status?.allocatable?.['pods']);
       const state = stateOf(node, peer);
-      // What a machine told before it went says nothing of now.
+      // The last values of an unreachable machine are stale.
       const isThere = state.word !== 'away';
       return {
         name,

@@ -140,7 +140,7 @@ export interface DoctorFinding {
   readonly remedy?: string;
 }
 
-/** An alert, as far as it tells that somebody knows of it. */
+/** The fields of an alert that say whether it is silenced. */
 export interface SilentAlert {
   readonly metadata?: { readonly namespace?: string };
   readonly spec?: { readonly kind?: string; readonly name?: string };

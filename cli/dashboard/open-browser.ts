@@ -1,8 +1,8 @@
-// Opens an address in the person's browser.
+// Opens a URL in the user's browser.
 
 import { spawn } from 'node:child_process';
 
-/** Resolves with false where there is nothing that opens addresses, as on most servers. */
+/** Resolves with false if there is no program for that, as on most servers. */
 export function openBrowser(link: string, platform: string): Promise<boolean> {
   const program = platform === 'darwin' ? 'open' : 'xdg-open';
   return new Promise((resolve) => {

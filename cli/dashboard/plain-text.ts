@@ -1,14 +1,15 @@
-// Text of programs and users as a page shows it: what would colour, move or turn it stands there as a sign, or not at all.
+// Sanitises text from programs and users for the page: colour codes are removed, other control characters become
+// symbols.
 
-/** A control character, and what makes a colour of it. */
+/** A control character, with the rest of an ANSI colour code if it starts one. */
 const CONTROLS = /\p{Cc}(\[[0-9;]*m)?/gu;
-/** These turn the direction of what follows them. */
+/** Bidirectional control characters, which change the direction of the following text. */
 const TURNS = /[\u200E\u200F\u202A-\u202E\u2066-\u2069]/g;
 
 const ESCAPE = '\u001B';
 const DELETE = '\u007F';
 const UNKNOWN = '\uFFFD';
-/** The signs for control characters stand in the same order as these, from here. */
+/** The start of Unicode's Control Pictures, which are in the same order as the control characters. */
 const SIGNS = 0x2400;
 
 function signOf(control: string): string {
@@ -17,7 +18,7 @@ function signOf(control: string): string {
   return control < ' ' ? String.fromCodePoint(SIGNS + control.charCodeAt(0)) : UNKNOWN;
 }
 
-/** Colours go, and other control characters are shown as signs; ends of lines and tabs stay. */
+/** Removes colour codes and shows other control characters as symbols. Line breaks and tabs stay. */
 export const plainText = (text: string): string =>
   text
     .replace(CONTROLS, (all, colour: string = '') =>

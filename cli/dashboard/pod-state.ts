@@ -1,11 +1,11 @@
-// What state a pod is in, and why, in a person's words.
+// Describes the state of a pod and its cause in plain words.
 
 import type { Health } from './health.ts';
 import { plural } from './health.ts';
 import type { ContainerStatus, EndedContainer, Pod } from './objects.ts';
 import { conditionOf, timeOf } from './objects.ts';
 
-/** What stands in the way; each has its own remedy. */
+/** The cause of a problem; each has its own remedy. */
 export type Cause =
   | 'room'
   | 'image'
@@ -25,12 +25,12 @@ export interface PodState {
   readonly cause?: Cause;
 }
 
-/** A pod that is still starting after this time needs somebody to look. */
+/** A pod that is still starting after this time needs attention. */
 const SLOW_MS = 3 * 60_000;
-/** A pod of which a container ended this recently, for the third time or more, is not calm yet. */
+/** A pod counts as unstable if a container exited this recently, for the third time or more. */
 const RECENT_MS = 10 * 60_000;
 const RESTARTS_LIMIT = 3;
-/** What programs say at their end may be long; the log has all of it. */
+/** Termination messages may be long, and are cut. The log has the whole text. */
 const MESSAGE_LETTERS = 200;
 
 const OF_IMAGES = new Set([
@@ -68,7 +68,7 @@ function crashed(container: ContainerStatus, health: Health): PodState {
   return { health, word: 'crashing', why: `${why} (${times})`, cause };
 }
 
-/** Undefined for a container that is on its way. */
+/** Undefined for a container that is starting normally. */
 function troubleOf(container: ContainerStatus, image: string, nowMs: number): PodState | undefined {
   const { reason = '', message = '' } = container.state?.waiting ?? {};
   const said = message === '' ? reason : short(message);
@@ -102,7 +102,7 @@ export function podState(pod: Pod, nowMs: number): PodState {
   if (ended !== undefined) return ended;
   const leavingMs = timeOf(metadata.deletionTimestamp);
   if (leavingMs !== undefined) {
-    // The timestamp already contains the time that the pod was given.
+    // The deletion timestamp already includes the grace period.
     const isLate = nowMs - leavingMs > SLOW_MS;
     const why = 'its time is over, and its machine does not say that it has ended';
     return isLate

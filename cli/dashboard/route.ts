@@ -1,8 +1,8 @@
-// The part of the address behind the `#`: which page is shown, and of what.
+// Parses and builds the URL fragment, which selects the page and its object.
 
 export type Route =
   | { readonly page: 'now' }
-  /** `find` is what somebody typed to find some of them. */
+  /** `find` is the text of the filter field. */
   | { readonly page: 'workloads'; readonly find: string }
   /** The id of a workload is `NAMESPACE/KIND/NAME`. */
   | { readonly page: 'workload'; readonly id: string }
@@ -21,7 +21,7 @@ const PLURALS: Readonly<Record<string, string>> = {
   Node: '/api/v1/nodes',
 };
 
-/** How far back logs are searched when nobody says. */
+/** The default time range of a log search. */
 const SINCE = '1h';
 
 /** Where the API has an object. Undefined for a kind that the dashboard does not know. */

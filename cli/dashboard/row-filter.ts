@@ -1,4 +1,4 @@
-// Finds workloads by what somebody types: all words must be there, and those behind a minus must not.
+// Filters workloads by the user's text: all words must match, and words after a minus must not.
 
 import type { Workload } from './workloads.ts';
 

@@ -1,4 +1,4 @@
-// What workloads used in the last hour: of CPU and memory a few points each, from the series of all peers.
+// The CPU and memory use of workloads in the last hour, as a few points each, from the metrics of all peers.
 
 import type { Workload } from './workloads.ts';
 
@@ -17,7 +17,7 @@ export interface Usage {
   readonly memory: UsageLine | undefined;
 }
 
-/** The answer of Prometheus' API to a question about some time. */
+/** The response of Prometheus' API to a range query. */
 export interface RangeAnswer {
   readonly data?: {
     readonly result?: readonly {
@@ -30,7 +30,9 @@ export interface RangeAnswer {
 const CPU = 'sum by (namespace, pod) (rate(container_cpu_usage_seconds_total[5m]))';
 const MEMORY = 'sum by (namespace, pod) (container_memory_working_set_bytes)';
 
-/** The questions about CPU and memory. Whoever asks within the same two minutes asks for the same moments. */
+/**
+ * The range queries for CPU and memory. They are aligned, so requests within the same two minutes have the same steps.
+ */
 export function usagePaths(nowMs: number): readonly [cpu: string, memory: string] {
   const end = Math.floor(nowMs / STEP_MS) * STEP_MS;
   const path = (query: string): string => {
@@ -67,7 +69,7 @@ export const podValues = ({ data }: RangeAnswer): PodValues =>
     ]),
   );
 
-/** What all pods of a workload used together, at each moment for which anything is known. */
+/** The sum over all pods of a workload, at each step that has data. */
 function lineOf(
   { namespace, pods }: Workload,
   known: PodValues,
@@ -89,7 +91,7 @@ export const usageOf = (workload: Workload, cpu: PodValues, memory: PodValues): 
   memory: lineOf(workload, memory, bytes),
 });
 
-/** A line from left to right for an SVG, whose lower edge is nothing. */
+/** An SVG path from left to right, with zero at the lower edge. */
 export function pathOf(points: readonly number[], width: number, height: number): string {
   // A single point would draw nothing.
   if (points.length === 1) return pathOf([...points, ...points], width, height);

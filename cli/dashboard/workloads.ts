@@ -1,4 +1,4 @@
-// Pods and their controllers as workloads: what somebody wanted to run, how much of it does, and why not the rest.
+// Groups pods and their controllers into workloads: desired replicas, ready replicas, and why the rest is not ready.
 
 import type { Health } from './health.ts';
 import { byHealth, plural } from './health.ts';
@@ -19,11 +19,11 @@ export interface Workload {
   readonly kind: string;
   readonly namespace: string;
   readonly name: string;
-  /** Undefined for what only its pods tell of. */
+  /** Undefined for a workload that is known only through its pods. */
   readonly controller?: Controller;
   readonly wanted: number;
   readonly ready: number;
-  /** How many pods are of the newest version, while not all are. */
+  /** How many pods are updated, during a rollout. */
   readonly renewed?: number;
   readonly images: readonly string[];
   readonly restarts: number;
@@ -33,7 +33,7 @@ export interface Workload {
   readonly word: string;
   readonly why?: string;
   readonly cause?: Cause | 'rollout' | 'refused';
-  /** It has done its work, or failed long ago. */
+  /** The workload has completed, or failed long ago. */
   readonly isOver?: boolean;
 }
 
@@ -53,7 +53,7 @@ export function workloadOf({ metadata = {} }: Pod): readonly [kind: string, name
   if (owner === undefined) return ['Pod', metadata.name ?? ''];
   const hash = metadata.labels?.[TEMPLATE_HASH];
   const isOfDeployment = owner.kind === 'ReplicaSet' && hash !== undefined;
-  // A Deployment calls its ReplicaSets by its own name and this hash.
+  // A Deployment names its ReplicaSets by its own name and this hash.
   return isOfDeployment && owner.name.endsWith(`-${hash}`)
     ? ['Deployment', owner.name.slice(0, -hash.length - 1)]
     : [owner.kind, owner.name];
@@ -121,7 +121,7 @@ function judge(
 ): Judgement {
   const job = kind === 'Job' && controller ? judgeJob(controller, nowMs) : undefined;
   if (job !== undefined) return job;
-  // A pod that failed stays as an object, also when it has a successor.
+  // A failed pod stays as an object, even after it was replaced.
   const living = pods.filter(({ state }) => state.cause !== 'failed');
   const present = kind !== 'Job' && living.length >= wanted ? living : pods;
   const worst = present.find(({ state }) => state.why !== undefined)?.state;
@@ -211,7 +211,7 @@ export function workloadsOf({ pods, controllers }: Running, nowMs: number): read
 export const nameOf = ({ name, namespace }: Pick<Workload, 'name' | 'namespace'>): string =>
   namespace === 'default' ? name : `${name} in ${namespace}`;
 
-/** How much of it runs, as a sentence without an end. */
+/** How many replicas are ready, as a sentence without a full stop. */
 export function stateText(workload: Workload): string {
   const { kind, wanted, ready, word } = workload;
   const name = nameOf(workload);

@@ -1,4 +1,4 @@
-// YAML as people read it: without the list of who wrote which field, as in kubectl.
+// Formats YAML without managedFields, as kubectl does.
 
 const FIELD = /^ {2}[^\s-]/;
 

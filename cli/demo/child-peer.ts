@@ -10,7 +10,9 @@ import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { refused } from '../shell/failure.ts';
 
-/** How long a peer has to stop, with its pods, which go on if it is killed. Busy machines need long. */
+/**
+ * How long a peer has to stop itself and its pods, which keep running if it is killed. Busy machines need a long time.
+ */
 const STOP_MS = 60_000;
 
 /** The values in the line `ready …`. */
@@ -39,7 +41,7 @@ export interface ChildPeer {
 
 export interface ChildOptions {
   readonly name: string;
-  /** Words in front of the command that run it elsewhere, such as in another network namespace. */
+  /** A command prefix that runs the peer elsewhere, such as in another network namespace. */
   readonly inside?: readonly string[];
   /** The compiled main file of this program. */
   readonly program: string;

@@ -1,4 +1,5 @@
-// Runs three peers on this machine, of one zone or of one each: joins them, restarts those that died, stops them all.
+// The demo cluster: three peers on this machine, in one zone or in one each. Joins them, restarts dead ones, and stops
+// them.
 
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -30,7 +31,7 @@ export interface FlockOptions {
   readonly kubeconfig?: string;
   readonly program: string;
   readonly pinned: PinnedPorts;
-  /** Each peer founds a zone of its own, and these are tied. */
+  /** Each peer creates a zone of its own, and the zones are federated. */
   readonly hasZones?: boolean;
   readonly tell: (sentence: string) => void;
   readonly died: (peer: ChildPeer) => void;
@@ -143,7 +144,7 @@ export function createFlock(options: FlockOptions): Flock {
     server: ready.get(name)!.api,
   });
 
-  /** Peers of one zone take the same credentials. */
+  /** Peers of one zone accept the same credentials. */
   const accesses = (): readonly PeerAccess[] => {
     if (hasZones) return PEER_NAMES.map(ownAccess);
     const own = ownAccess(PEER_NAMES[0]);

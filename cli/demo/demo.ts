@@ -1,4 +1,4 @@
-// Runs the first flight: starts three peers and the example, checks that it answers, and stays until Ctrl-C.
+// Runs the demo: starts three peers and the example, checks that it responds, and stays until Ctrl-C.
 //
 //   peers --> apply --> ready --> answers --> summary --> staying --Ctrl-C--> ended
 //     └-------- any failure or Ctrl-C on the way: end all that was started --------┘
@@ -28,7 +28,7 @@ import { flightSummary, zonesSummary } from './summary.ts';
 /** A Deployment and a Service named hello. */
 const EXAMPLE = 'examples/hello.yaml';
 const REPLICAS = 3;
-/** With several zones, where the example lives. */
+/** The example's namespace if there are several zones. */
 const SHARED_NAMESPACE = 'shop';
 const READY_MS = 180_000;
 const ANSWER_MS = 60_000;
@@ -36,7 +36,7 @@ const PROBLEMS_INTERVAL_MS = 10_000;
 
 export interface FlightOptions {
   readonly directory: string;
-  /** Where `skein` finds it. */
+  /** The path at which `skein` finds the kubeconfig. */
   readonly kubeconfig: string;
   readonly program: string;
   /** How the user calls this program. */
@@ -47,7 +47,7 @@ export interface FlightOptions {
   readonly terminal: Terminal;
 }
 
-/** Has a namespace in all zones. */
+/** Spreads a namespace over all zones. */
 async function spread(client: Client, name: string): Promise<void> {
   const place = `/apis/skein.dev/v1/namespaces/${name}/placements`;
   for (const [path, body] of [
@@ -57,7 +57,7 @@ async function spread(client: Client, name: string): Promise<void> {
     try {
       await client.json({ method: 'POST', path, body });
     } catch (error) {
-      // An earlier flight made it.
+      // An earlier run of the demo created it.
       if (!isConflict(error)) throw error;
     }
   }

@@ -1,4 +1,4 @@
-// The closing summary of the first flight: where the service answers, what to try, how to stop.
+// The demo's summary: where the Service responds, what to try, and how to stop.
 
 export interface FlightFacts {
   /** HOST:PORT of the service at each peer. */

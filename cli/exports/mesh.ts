@@ -39,5 +39,7 @@ export {
   writePrivateFile,
 } from '../../mesh/index.ts';
 
-/** What a peer of this release tells of itself in the fact `protocol`; see actors/peer/upgrade/supported-level.ts. */
+/**
+ * The value that a peer of this release publishes in the fact `protocol`; see actors/peer/upgrade/supported-level.ts.
+ */
 export const MESH_PROTOCOL = NEWEST_LEVEL + 1;

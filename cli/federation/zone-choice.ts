@@ -1,15 +1,15 @@
-// `--zone`: asks the API of another zone, or of all, through whichever peer answers.
+// `--zone`: calls the API of another zone, or of all zones, through whichever peer responds.
 
 import type { Client } from '../client/client.ts';
 import { isNotFound, refused, unreachablePeer } from '../shell/failure.ts';
 import type { CommandFailure } from '../shell/failure.ts';
 import type { PeerAccess } from '../kubeconfig/kubeconfig.ts';
 
-/** A zone as a peer tells of it. */
+/** A zone as a peer reports it. */
 export interface KnownZone {
   readonly metadata: { readonly name: string };
   readonly spec?: {
-    /** The name of its API in TLS, by which any peer leads there. */
+    /** The TLS server name of its API, by which any peer routes to it. */
     readonly serverName?: string;
     /** PEM. */
     readonly apiAuthority?: string;
@@ -17,7 +17,7 @@ export interface KnownZone {
   readonly status?: { readonly state?: string; readonly silentSince?: string };
 }
 
-/** None where the peer is of a version that knows no zones. */
+/** Empty if the peer's version has no federation. */
 export async function knownZones(client: Client): Promise<readonly KnownZone[]> {
   try {
     const path = '/apis/skein.dev/v1/zones';
@@ -28,14 +28,14 @@ export async function knownZones(client: Client): Promise<readonly KnownZone[]> 
   }
 }
 
-/** The way to a zone through a peer of another one. Undefined for the zone of that peer. */
+/** The access to a zone through a peer of another zone. Undefined for that peer's own zone. */
 export function accessTo({ spec }: KnownZone, through: PeerAccess): PeerAccess | undefined {
   const { serverName, apiAuthority } = spec ?? {};
   if (serverName === undefined || apiAuthority === undefined) return undefined;
   return { ...through, serverName, authority: apiAuthority };
 }
 
-/** Why the zone cannot be asked now. */
+/** The failure for a zone that is unreachable now. */
 export function silence({ metadata, status }: KnownZone): CommandFailure | undefined {
   if (status?.silentSince === undefined) return undefined;
   return unreachablePeer(`Zone ${metadata.name} is silent since ${status.silentSince}.`);

@@ -44,7 +44,7 @@ export function auditOf(
   };
   return {
     policy: resolve(directory, policy),
-    // Who names a server alone wants no file.
+    // With only a webhook configured, no file is written.
     ...(webhook === undefined || path !== undefined ? { file } : {}),
     ...(webhook === undefined ? {} : { webhook: resolve(directory, webhook) }),
   };

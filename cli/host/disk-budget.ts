@@ -1,4 +1,4 @@
-// Reads how much of a disk something may take, as flags of `up` and `join` say it.
+// Parses the disk budgets in the flags of `up` and `join`.
 
 import { wrongUsage } from '../shell/failure.ts';
 import type { Arguments } from '../shell/flags.ts';

@@ -287,7 +287,7 @@ export async function hostOptions(
   if (address === undefined && token !== undefined) {
     throw wrongUsage('A token is for joining: say whom with --join ADDRESS.', 'up');
   }
-  // Whoever is a member looks there for the others, and needs no token.
+  // An existing member uses the address to find the others, and needs no token.
   const isMember = existsSync(join(checked.dataDirectory, 'membership.json'));
   if (address !== undefined && token === undefined && !isMember) {
     throw wrongUsage(

@@ -1,4 +1,4 @@
-// The flags of `up` and `join` about the logs of pods that are gone.
+// The flags of `up` and `join` for the logs of deleted pods.
 
 import type { HostOptions } from '../../actors/index.ts';
 import { budgetOf } from './disk-budget.ts';

@@ -24,7 +24,7 @@ const FAMILIES = ['IPv4', 'IPv6'] as const;
 const listOf = (text: string | undefined): readonly string[] | undefined =>
   text?.split(',').map((word) => word.trim());
 
-/** Undefined when all is left to the founder. Throws a usage error. */
+/** Undefined if no range is given, so that the first peer chooses them. */
 export function rangesOf(args: Arguments): HostOptions['ranges'] {
   const text = args.text('ip-families');
   const families = listOf(text)?.map((word) => {

@@ -11,7 +11,7 @@ import { refused } from '../shell/failure.ts';
 export interface ArchivedBlob {
   readonly digest: string;
   readonly sizeBytes: number;
-  /** Its file, or its bytes where it was made here. */
+  /** The path of its file, or its bytes if it was generated here. */
   readonly content: string | Buffer;
 }
 
@@ -92,7 +92,7 @@ function readLayout(directory: string, { manifests = [] }: Manifest): readonly A
   return [...images.values()];
 }
 
-/** Only what is there: archives mostly have one of the platforms that an image is for. */
+/** Only the blobs that are present: an archive usually has one platform of a multi-platform image. */
 function blobsBelow(directory: string, digest: string): readonly ArchivedBlob[] {
   const name = join('blobs', digest.replace(':', '/'));
   if (!existsSync(join(directory, name))) return [];

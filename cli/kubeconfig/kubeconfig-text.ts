@@ -6,7 +6,7 @@ import type { PeerAccess } from './kubeconfig.ts';
 const data = (key: string, text: string | undefined): Record<string, string> =>
   text === undefined ? {} : { [`${key}-data`]: Buffer.from(text).toString('base64') };
 
-/** A context. Without an authority of its own it has that of the peer that was asked. */
+/** A context. Without a certificate authority of its own, it uses that of the peer that was asked. */
 type Place = Pick<PeerAccess, 'name' | 'server' | 'authority' | 'serverName'>;
 
 /** The text of the file. All contexts have the credentials of `own`. */

@@ -1,4 +1,4 @@
-// Follows the logs that a command line asks for, of several pods and of those that come later.
+// Follows the logs that a command line selects, from several pods and from pods that start later.
 
 import type { Invocation } from '../shell/command.ts';
 import { wrongUsage } from '../shell/failure.ts';
@@ -13,7 +13,7 @@ import { isTerminal, shownLine } from './shown-text.ts';
 
 const PAST_ONLY = ['regexp', 'until', 'around', 'output'];
 
-/** Without a capital letter, a text is found in any case, as in a search. */
+/** A text without a capital letter matches in any case, as in a search. */
 const has = (line: string, text: string): boolean =>
   (text === text.toLowerCase() ? line.toLowerCase() : line).includes(text);
 

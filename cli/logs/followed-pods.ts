@@ -1,4 +1,4 @@
-// Follows the logs of several pods at once, those too that come later and containers that start again.
+// Follows the logs of several pods at once, including new pods and restarted containers.
 //
 //   pods, watched --a container has started--> its log, line by line, until the container ends
 
@@ -20,7 +20,7 @@ export interface Following {
   readonly labelSelector: string | undefined;
   readonly container: string | undefined;
   readonly isWanted: (pod: ApiObject) => boolean;
-  /** How much of the logs that are there at the beginning. */
+  /** The query parameters that select how much of the existing logs is printed first. */
   readonly begin: Readonly<Record<string, string | number | undefined>>;
   readonly hasTime: boolean;
   readonly interrupted: AbortSignal;
@@ -35,7 +35,7 @@ interface ContainerState {
   readonly state?: Readonly<Record<string, unknown>>;
 }
 
-/** The containers that have begun to write. */
+/** The containers that have started. */
 function startedIn({ status }: ApiObject): readonly ContainerState[] {
   const all = ['initContainerStatuses', 'containerStatuses'].flatMap(
     (field) => (status?.[field] ?? []) as readonly ContainerState[],
@@ -71,7 +71,7 @@ export async function followPods(following: Following): Promise<void> {
     open++;
     try {
       const stream = await client.stream({ path, accept: '*/*' }, interrupted);
-      // It may be interrupted when all of it was read.
+      // The stream may be aborted after it was read completely.
       stream.on('error', () => undefined);
       for await (const line of linesIn(stream)) print(pod, name, line);
     } catch (error) {

@@ -5,7 +5,7 @@ import { unreachablePeer } from '../shell/failure.ts';
 import { linesOf } from '../client/watch.ts';
 
 const PATH = '/apis/skein.dev/v1/logs';
-/** The most lines that a peer gives at once, without and with lines around them. */
+/** The most lines in one page, without and with context lines. */
 const PAGE_LINES = 10_000;
 const PAGE_LINES_WITH_CONTEXT = 1_000;
 /** The most lines that are held before the first is printed. */

@@ -1,4 +1,4 @@
-// Events that the cluster has let go and peers have kept.
+// Reads archived Events, which the store has deleted and peers have kept.
 
 import type { Client } from '../client/client.ts';
 import type { ApiObject } from '../client/watch.ts';
@@ -6,13 +6,13 @@ import { searchLogs } from './log-search.ts';
 import type { LogQuery } from './log-search.ts';
 
 export interface PastEvents<T> {
-  /** Each as it was written last. */
+  /** The last version of each. */
   readonly events: readonly T[];
   /** Sentences about what is missing. */
   readonly notes: readonly string[];
 }
 
-/** Undefined for a half one: the disk was full when it was written. */
+/** Undefined for a truncated Event, which was written while the disk was full. */
 function eventIn(text: string): unknown {
   try {
     return JSON.parse(text);
@@ -35,7 +35,7 @@ export async function pastEvents<T extends ApiObject>(
     ...(about === undefined ? [] : [['contains', `"${about}"`] as const]),
   ];
   const { lines, notes } = await searchLogs(client, query, undefined);
-  // Two peers keep each, and an Event that repeats is written again.
+  // Two peers archive each Event, and a repeated Event is archived again.
   const events = new Map<string, T>();
   for (const { text, gap } of lines) {
     if (gap === true) continue;

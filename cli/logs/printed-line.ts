@@ -1,13 +1,13 @@
-// How a line of a log is printed among those of others. Pure.
+// Formats a log line for output that mixes several pods. Pure.
 
 import type { LogLine } from './log-search.ts';
 import { shownLine } from './shown-text.ts';
 
 export interface LineForm {
-  /** Which parts of its place stand before it. */
+  /** Which parts of the line's origin are printed before it. */
   readonly place: 'none' | 'pod' | 'namespace';
   readonly hasTime: boolean;
-  /** Whether a person looks at it. */
+  /** Whether the output is a terminal. */
   readonly isShown: boolean;
 }
 
@@ -24,7 +24,7 @@ export function placeText(
   return parts.map((part) => `${part} `).join('');
 }
 
-/** With its line feed. A program gets the bytes as they were written. */
+/** Includes the line feed. If the output is no terminal, it gets the original bytes. */
 export function printedLine(line: LogLine, form: LineForm): Uint8Array {
   const before = placeText(line, line.time, form);
   if (form.isShown) return Buffer.from(`${before}${shownLine(line.text)}\n`);

@@ -9,7 +9,7 @@ import type { Session } from '../client/session.ts';
 import type { ApiObject } from '../client/watch.ts';
 import type { LogQuery } from './log-search.ts';
 
-/** Kinds whose pods are remembered when they are gone. Of others, the selector tells which pods belong to them. */
+/** The archive records which pods belonged to these kinds. For other kinds, the selector finds the pods. */
 const WORKLOADS: readonly string[] = [
   'Deployment',
   'StatefulSet',
@@ -80,7 +80,7 @@ export async function logQuery(invocation: Invocation, session: Session): Promis
   const each = (flag: string, name = flag): LogQuery =>
     args.texts(flag).map((text) => [name, text] as const);
   const pods = target === undefined ? [] : await chosenPods(target, session);
-  // That of a Service and that of the command line must both hold.
+  // The selector of a Service and that of the command line must both match.
   const selectors = [...pods, ...one('selector')].filter(([name]) => name === 'selector');
   return [
     ...(args.isSet('all') === true ? [] : [['namespace', session.namespace] as const]),

@@ -1,17 +1,17 @@
-// Makes the text of others harmless for a terminal: colours pass, and other control characters are shown as signs. Pure.
+// Sanitises untrusted text for a terminal: colour codes pass, and other control characters become symbols. Pure.
 
 import { StringDecoder } from 'node:string_decoder';
 import { Transform } from 'node:stream';
 
-/** Colours, or a control character other than a tab or a line's end. */
+/** A colour code, or a control character other than a tab or a line break. */
 // oxlint-disable-next-line no-control-regex
 const CONTROLS = /\u001b\[[\d;:]*m|\r(?!\n)|[\u0000-\u0008\u000b\u000c\u000e-\u001f\u007f-\u009f]/g;
-/** The beginning of colours, or a return, whose rest may come with the next piece. */
+/** The start of a colour code, or a carriage return, whose rest may be in the next chunk. */
 // oxlint-disable-next-line no-control-regex
 const UNFINISHED = /(?:\u001b(?:\[[\d;:]{0,32})?|\r)$/;
 const RESET = '\u001b[0m';
 
-/** Unicode has pictures for the old control characters. */
+/** Unicode has pictures for the C0 control characters. */
 function signOf(control: string): string {
   if (control.length > 1) return control;
   const code = control.charCodeAt(0);
@@ -21,13 +21,13 @@ function signOf(control: string): string {
 
 export const shownText = (text: string): string => text.replace(CONTROLS, signOf);
 
-/** A whole line, whose colours end with it. */
+/** Sanitises a whole line, and resets its colours at the end. */
 export function shownLine(line: string): string {
   const shown = shownText(line);
   return shown.includes('\u001b') ? `${shown}${RESET}` : shown;
 }
 
-/** The same for bytes that come in pieces. */
+/** The same as a stream. */
 export function shownStream(): Transform {
   const decoder = new StringDecoder('utf8');
   let held = '';
@@ -41,6 +41,6 @@ export function shownStream(): Transform {
   });
 }
 
-/** Whether what is written there is seen by a person, and not read by a program. */
+/** Whether the stream is a terminal. */
 export const isTerminal = (stream: NodeJS.WritableStream): boolean =>
   'isTTY' in stream && stream.isTTY === true;

@@ -1,4 +1,4 @@
-// What peers answer to a question about metrics, and how it is shown as a table.
+// The result of a PromQL query, and its formatting as a table.
 
 import { trendLine } from './trend-line.ts';
 
@@ -6,20 +6,20 @@ type Sample = readonly [seconds: number, value: string];
 
 export interface FoundSeries {
   readonly metric: Readonly<Record<string, string>>;
-  /** At an instant. */
+  /** The result of an instant query. */
   readonly value?: Sample;
-  /** Over a time. */
+  /** The result of a range query. */
   readonly values?: readonly Sample[];
 }
 
-/** When a trend begins, and how far its values are apart, in seconds. */
+/** The start and the step of a range query, in seconds. */
 export interface Span {
   readonly start: number;
   readonly step: number;
   readonly steps: number;
 }
 
-/** As much of a number as people read: whole ones in full, others with six digits. */
+/** Formats a number: integers in full, others with six significant digits. */
 function shownNumber(text: string): string {
   const value = Number(text.replace('Inf', 'Infinity'));
   return Number.isFinite(value) && !Number.isInteger(value)
@@ -44,7 +44,7 @@ function trendCells(values: readonly Sample[], { start, step, steps }: Span): re
   return [trendLine(line), extreme(Math.min), extreme(Math.max)];
 }
 
-/** A row for each series, below the names of the columns. With a span it has a line of its trend. */
+/** A header and a row for each series. For a range query, each row has a sparkline. */
 export function seriesRows(
   all: readonly FoundSeries[],
   isWide: boolean,

@@ -1,4 +1,4 @@
-// The kept revisions of a workload: ReplicaSets of a Deployment, ControllerRevisions of the other kinds.
+// The revision history of a workload: ReplicaSets for a Deployment, ControllerRevisions for the other kinds.
 
 import type { Client } from '../client/client.ts';
 import { podSelectorOf } from '../objects/pod-choice.ts';

@@ -1,4 +1,4 @@
-// One kept revision of a workload, from the object that keeps it. Pure.
+// Reads one revision of a workload from its ReplicaSet or ControllerRevision. Pure.
 
 interface Metadata {
   readonly labels?: Readonly<Record<string, string>>;
@@ -43,7 +43,7 @@ function readRevision(kept: Kept): Revision {
   return { number: kept.revision ?? 0, cause, template };
 }
 
-/** Those that belong to the workload with this uid, the oldest first. */
+/** The revisions of the workload with this uid, the oldest first. */
 export const readRevisions = (all: readonly Kept[], uid: string | undefined): readonly Revision[] =>
   all
     .filter(({ metadata }) => metadata?.ownerReferences?.some((owner) => owner.uid === uid))

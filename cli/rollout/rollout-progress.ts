@@ -59,7 +59,7 @@ const PROGRESS: Readonly<Record<RolledKind, Progress>> = {
   StatefulSet: statefulSetProgress,
 };
 
-/** Describes what is still missing; undefined when the rollout is complete. Throws when it cannot be any more. */
+/** Describes what is still missing; undefined when the rollout is complete. Throws if it can no longer complete. */
 export function rolloutProgress(
   kind: RolledKind,
   workload: ApiObject,

@@ -100,7 +100,7 @@ async function confirmMissingData(
 
 async function prepareMachine(installation: Installation, terminal: Terminal): Promise<void> {
   const { options, isService, stored, replacesData } = installation;
-  // It throws if a port is taken, before anything is installed. A service has its ports itself.
+  // Throws if a port is taken, before anything is installed. A running service holds its ports itself.
   if (!isService) await inspectMachine(options);
   if (options.isWitness !== true && stored.membership?.isWitness !== true) {
     await setUpNode(options, replacesData ? NO_PEER : stored, terminal);
@@ -110,7 +110,7 @@ async function prepareMachine(installation: Installation, terminal: Terminal): P
   for (const finding of await inspectMachine(options)) terminal.out(findingLine(finding));
 }
 
-/** The pods and the proxy of a peer whose data is replaced or was deleted would hold their ports for ever. */
+/** The pods and the proxy of a peer whose data is replaced or was deleted would hold their ports forever. */
 async function removeFormerPeer({ options, stored, formerPeer }: Installation): Promise<void> {
   const { dataDirectory, log } = options;
   if (formerPeer === undefined) return;

@@ -1,4 +1,4 @@
-// Prepares a machine for pods: installs the packages, and sees to a container engine that works.
+// Prepares a machine for pods: installs the packages, and sets up a working container engine.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { findEngine, PRIVATE_ENGINE_SOCKET } from '../../actors/index.ts';

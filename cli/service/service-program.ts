@@ -1,4 +1,4 @@
-// The program that the service runs: this one, at a place that stays.
+// The program that the service runs: this executable, at a permanent path.
 
 import {
   chmodSync,
@@ -16,7 +16,7 @@ export const PROGRAM = '/usr/local/bin/skein';
 
 export interface PlacedProgram {
   readonly command: readonly string[];
-  /** Forgets the program that was there before. */
+  /** Deletes the saved previous program. */
   readonly commit: () => void;
   readonly rollBack: () => void;
 }

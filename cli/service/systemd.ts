@@ -11,7 +11,7 @@ export const unitFile = (unit: string): string => `/etc/systemd/system/${unit}`;
 export const UNIT = 'skein.service';
 export const UNIT_FILE = unitFile(UNIT);
 
-/** As systemd itself says that it runs. */
+/** The same test as systemd's own sd_booted(). */
 export const hasSystemd = (): boolean => existsSync('/run/systemd/system');
 
 /** Throws when this machine or this user cannot have services. */
@@ -26,7 +26,7 @@ export function assertServices(verb: string, { isRoot }: Terminal): void {
   if (!isRoot) throw refused(`Only root can ${verb} a service: \`sudo skein ${verb} …\`.`);
 }
 
-/** Runs `systemctl`. Throws what it said when it refuses. */
+/** Runs `systemctl`. Throws its error output if it fails. */
 export async function systemctl(...words: readonly string[]): Promise<string> {
   try {
     return (await promisify(execFile)('systemctl', [...words])).stdout;

@@ -8,7 +8,7 @@ export const SERVICE_VARIABLE = 'SKEIN_SERVICE';
 /** The exit code of a service whose membership is over. The unit tells systemd not to restart it then. */
 export const MEMBERSHIP_OVER_EXIT = 78;
 
-/** What systemd would not leave as it is: `%` names facts about the unit, and `$` variables. */
+/** Escapes what systemd would expand: `%` specifiers and `$` variables. */
 const escaped = (word: string): string =>
   word
     .replaceAll('\\', String.raw`\\`)

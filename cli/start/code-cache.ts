@@ -1,4 +1,4 @@
-// The file in which the build keeps what V8 has compiled of a script, so that a start need not compile it again.
+// The V8 code cache that the build writes for each script, so that a start need not compile the script again.
 //
 // V8 compares only the length of the script and its own version, and it crashes on damaged code. So a line before the
 // code says for which Node and which text it is, and what its bytes were.
@@ -6,7 +6,7 @@
 import { crc32 } from 'node:zlib';
 
 export interface Origin {
-  /** Tells one build of Node from all others. */
+  /** Identifies the build of Node. */
   readonly node: string;
   readonly source: Uint8Array;
 }
@@ -14,7 +14,7 @@ export interface Origin {
 const labelOf = ({ node, source }: Origin, code: Uint8Array): string =>
   `${[node, source, code].map((part) => crc32(part).toString(16).padStart(8, '0')).join('')}\n`;
 
-/** V8 wants its code at a multiple of eight bytes, and copies it otherwise. */
+/** V8 needs the code aligned to eight bytes, and copies it otherwise. */
 const LABEL_BYTES = 32;
 
 export const cacheOf = (origin: Origin, code: Uint8Array): Buffer =>

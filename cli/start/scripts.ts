@@ -1,5 +1,5 @@
-// Adapter: runs the scripts that the program is bundled into. They are no modules, because only for a script does Node 20
-// take code that was compiled before.
+// Adapter: runs the scripts that the program is bundled into. They are not ES modules, because Node 20 uses a code
+// cache only for scripts.
 
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -9,20 +9,20 @@ import { Script } from 'node:vm';
 import { cacheOf, codeIn } from './code-cache.ts';
 
 export interface Scripts {
-  /** What the script of this name exports. It runs when that is first asked. */
+  /** The exports of the script with this name, which runs at the first call. */
   readonly exportsOf: (name: string) => object;
-  /** Those that have run, by their names. */
+  /** The scripts that have run, by name. */
   readonly loaded: ReadonlyMap<string, Loaded>;
 }
 
 export interface Loaded {
   readonly exports: object;
   readonly isFromCache: boolean;
-  /** For the file `NAME.cache`: all that was compiled of it until now. */
+  /** The content for the file `NAME.cache`: all code of the script that was compiled so far. */
   readonly cache: () => Buffer;
 }
 
-/** A script asks for another by this and its name. */
+/** A script requires another by this prefix and its name. */
 const SIBLING = 'script:';
 
 const NODE = JSON.stringify([process.version, process.arch, process.versions.v8, process.config]);
@@ -77,7 +77,7 @@ function cachedCode(folder: URL, name: string, source: Buffer): Buffer | undefin
 const cacheMaker = (folder: URL, name: string, script: Script) => (): Buffer =>
   cacheOf({ node: NODE, source: bytesOf(folder, `${name}.script`) }, script.createCachedData());
 
-/** Stands for the exports of a library, which costs neither time nor memory until one of them is used. */
+/** A proxy for the exports of a library, which loads the library when one of them is first used. */
 const onFirstUse = (exports: () => object): object =>
   new Proxy(
     {},

@@ -1,4 +1,4 @@
-// Saves the files of claims beside a backup, and gives them back: one encrypted file for each claim.
+// Saves the files of claims beside a backup, and restores them: one encrypted file for each claim.
 //
 //   cluster.backup
 //   cluster.backup.volumes/NAMESPACE.CLAIM
@@ -20,7 +20,7 @@ import type { HeldClaim } from './claim-pods.ts';
 /** Loaded only when needed, since it loads the whole peer. */
 const load = () => import('../../actors/index.ts');
 
-/** In base64 it is within what the API takes. */
+/** In base64, a chunk is still within the API's limit for a body. */
 const PIECE_BYTES = 2 << 20;
 
 /** The file with the data of a claim. */
@@ -48,7 +48,7 @@ export async function boundClaims(client: Client): Promise<readonly SavedClaim[]
   });
 }
 
-/** Returns the claims that could not be saved. Each is told, and keeps none of the others. */
+/** Returns the claims that could not be saved. Each failure is reported, and does not hold up the other claims. */
 export async function saveClaims(
   invocation: Invocation,
   backup: string,
@@ -90,7 +90,7 @@ type Seal = Parameters<Awaited<ReturnType<typeof load>>['sealVolume']>[0] & {
   readonly passphrase: string;
 };
 
-/** The file has its name only when it is whole. */
+/** The file gets its final name only when it is complete. */
 async function fetchTo(
   { session, terminal }: Invocation,
   file: string,
@@ -124,8 +124,8 @@ export const hasData = (backup: string, claim: Pick<HeldClaim, 'namespace' | 'na
   existsSync(fileOf(backup, claim));
 
 /**
- * Writes the files of the backup into the claim's volume, and lets its pods start. Other files stay. Returns of when they are, since a
- * later backup without volumes leaves them as they were.
+ * Writes the files of the backup into the claim's volume, and lets its pods start. Other files stay. Returns the time
+ * of the files, which may be older than the backup: a backup without volumes leaves them unchanged.
  */
 export async function fillClaim(
   invocation: Invocation,
@@ -135,14 +135,14 @@ export async function fillClaim(
 ): Promise<string> {
   const { client } = await invocation.session();
   const { openVolume, PENDING_RESTORE } = await load();
-  // It may have another passphrase. That is better known before the claim is anywhere.
+  // The file may have another passphrase, so it is opened before the claim is mounted.
   const { label, state, close } = await openVolume(fileOf(backup, claim), passphrase);
   const fill = async (mount: ClaimMount): Promise<void> => {
     let offset = 0;
     const put = async (bytes: Buffer, isLast: boolean): Promise<void> => {
       const piece = { offset, data: bytes.toString('base64'), isLast };
       const body = bodyOf({ ...mount, piece });
-      // The last one is answered when all is on the disk.
+      // The response to the last chunk waits until all data is on disk.
       const timeoutMs = 600_000;
       await client.json({ method: 'POST', path: pathFor(claim.namespace), body, timeoutMs });
       offset += bytes.length;

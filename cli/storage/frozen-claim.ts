@@ -1,4 +1,4 @@
-// Gives the data of a claim as it is at one moment, where its storage can take a snapshot.
+// Reads a claim's data as of one point in time, if its storage can take a snapshot.
 //
 //   snapshot --ready--> a claim that begins with it --read--> both deleted
 
@@ -21,7 +21,7 @@ export interface SavedClaim {
     readonly storageClassName?: string;
     readonly accessModes?: readonly string[];
   };
-  /** What its volume has. */
+  /** The capacity of its volume. */
   readonly storage: string;
   /** Its data is still in a backup. */
   readonly isPending: boolean;
@@ -86,7 +86,7 @@ export async function atOneMoment<T>(
   }
 }
 
-/** False when the storage says that it takes none, or not in time. */
+/** False if the storage cannot take a snapshot, or not in time. */
 async function isTaken(
   { session, terminal }: Invocation,
   resource: Resource,

@@ -1,4 +1,4 @@
-// The deeds that the person may do to a workload.
+// The buttons for the actions that the user may take on a workload.
 
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
@@ -63,12 +63,12 @@ async function revisionBefore({
 }
 
 interface Earlier {
-  /** The version that it was before. */
+  /** The workload's version at the time. */
   readonly version: string;
   readonly revision: Revision | undefined;
 }
 
-/** What the last change replaced. Undefined while a change is new, since nobody knows yet which revision it became. */
+/** The revision that the last change replaced. Undefined until the controller has given the change a revision. */
 function useEarlier(workload: Workload, isAllowed: boolean): Revision | undefined {
   const [earlier, setEarlier] = useState<Earlier | undefined>(undefined);
   const version = isAllowed && canRoll(workload) ? versionOf(workload) : undefined;

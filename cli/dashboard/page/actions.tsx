@@ -1,4 +1,4 @@
-// Deeds wait a moment in which they can be taken back, and then say how they went.
+// Runs actions after a short delay in which they can be cancelled, and shows their outcome.
 
 import type { VNode } from 'preact';
 import { signal } from '@preact/signals';
@@ -9,11 +9,11 @@ import { ask } from './ask.ts';
 import { Command } from './parts.tsx';
 
 const MOMENT_S = 5;
-/** How long the word stays that it is done. Why something failed stays until somebody closes it. */
+/** How long a success message stays. An error stays until the user closes it. */
 const DONE_MS = 6_000;
 
 interface Step {
-  /** While it is under way it can neither be taken back nor begun once more. */
+  /** An action that is under way can neither be cancelled nor started again. */
   readonly type: 'waiting' | 'underway' | 'done';
   readonly deed: Deed;
 }
@@ -23,11 +23,11 @@ interface Failure {
   readonly why: string;
 }
 
-/** Of the deed that was begun last. */
+/** The state of the last action. */
 const current = signal<Step | undefined>(undefined);
 const failures = signal<readonly Failure[]>([]);
 
-/** Another deed may have been begun since, which goes on. */
+/** Another action may have been started meanwhile, and continues. */
 async function carryOut(deed: Deed): Promise<void> {
   const { method, path, body, type } = deed;
   const step: Step = { type: 'underway', deed };
@@ -42,7 +42,7 @@ async function carryOut(deed: Deed): Promise<void> {
   }
 }
 
-/** Another deed that waits already is done at once. */
+/** If another action is waiting, it runs at once. */
 export function begin(deed: Deed): void {
   const before = current.value;
   current.value = { type: 'waiting', deed };

@@ -1,4 +1,4 @@
-// The frame around all pages: who asks, which page the address means, and whether what is shown is still true.
+// The frame around all pages: the user, the current route, and whether the data is still live.
 
 import type { VNode } from 'preact';
 import { signal } from '@preact/signals';
@@ -21,7 +21,7 @@ import { WorkloadsPage } from './workloads.tsx';
 const route = signal(parseRoute(location.hash));
 addEventListener('hashchange', () => {
   const next = parseRoute(location.hash);
-  // Somebody who types stays where he is.
+  // Typing in a search field changes the route, but must not scroll.
   if (next.page !== route.value.page) scrollTo(0, 0);
   route.value = next;
 });

@@ -1,8 +1,8 @@
-// Questions to the API: one answer, or lines that go on.
+// Requests to the API: a single response, or a stream of lines.
 
 import { isLocal, token } from './session.ts';
 
-/** The API said no, with its sentence; code 0 means that nobody answered. */
+/** An error response with the API's message; code 0 means that there was no response. */
 export class Refused extends Error {
   readonly code: number;
   constructor(code: number, message: string) {
@@ -19,7 +19,7 @@ export interface Question {
   readonly signal?: AbortSignal;
 }
 
-/** The close code of a refused WebSocket is this and the HTTP status. */
+/** A refused WebSocket closes with this code plus the HTTP status. */
 const REFUSED_BASE = 4_000;
 
 async function send(path: string, question: Question): Promise<Response> {
@@ -47,7 +47,7 @@ export const ask = async <T>(path: string, question: Question = {}): Promise<T> 
 export const askText = async (path: string, question: Question = {}): Promise<string> =>
   (await send(path, question)).text();
 
-/** Over HTTP/2, where requests may be many and long. */
+/** Streams over HTTP/2, which allows many long requests. */
 async function* fetchedPieces(path: string, signal: AbortSignal): AsyncGenerator<string> {
   const answer = await send(path, { signal, accept: '*/*' });
   const reader = answer.body!.pipeThrough(new TextDecoderStream()).getReader();
@@ -62,7 +62,7 @@ async function* fetchedPieces(path: string, signal: AbortSignal): AsyncGenerator
   }
 }
 
-/** From `skein dashboard`, which cannot speak HTTP/2 to a browser. */
+/** Streams over a WebSocket from `skein dashboard`, which cannot speak HTTP/2 to a browser. */
 async function* socketPieces(path: string, signal: AbortSignal): AsyncGenerator<string> {
   const address = new URL(path, location.href).href.replace(/^http/, 'ws');
   const socket = new WebSocket(address, ['skein.lines', `skein.token.${token.value}`]);

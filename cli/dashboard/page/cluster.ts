@@ -28,7 +28,7 @@ const PEERS_MS = 5_000;
 /** The doctor asks every machine. */
 const DOCTOR_MS = 60_000;
 
-/** Whom the API takes us for, and the one namespace that is shown; empty for all. */
+/** The authenticated user, and the namespace that is shown; empty for all. */
 export interface Person {
   readonly name: string;
   readonly namespace: string;
@@ -44,7 +44,7 @@ export interface Cluster {
   readonly changes: ReadonlySignal<readonly Change[]>;
   readonly events: ReadonlySignal<readonly Happening[]>;
   readonly state: ReadonlySignal<LiveState>;
-  /** Until then, nothing is said of the cluster. */
+  /** False until the first lists have arrived. Until then nothing is shown about the cluster. */
   readonly isKnown: ReadonlySignal<boolean>;
   readonly doctor: ReadonlySignal<LiveState>;
 }
@@ -56,7 +56,7 @@ const UNSEEN: Verdict = {
 
 const REVIEWS = '/apis/authorization.k8s.io/v1';
 
-/** Whether the person may do this; asked of the API, which alone knows. */
+/** Asks the API whether the user has this permission. */
 export async function may(attributes: Readonly<Record<string, string>>): Promise<boolean> {
   const body = {
     apiVersion: 'authorization.k8s.io/v1',
@@ -75,7 +75,7 @@ interface SelfReview {
   readonly status?: { readonly userInfo?: { readonly username?: string } };
 }
 
-/** Who asks, and what there is to see. Undefined for somebody whom the API does not know. */
+/** Finds the user and what they may see. Undefined if they are not authenticated. */
 export async function findPerson(namespace: string): Promise<Person | undefined> {
   try {
     const review = await ask<SelfReview>('/apis/authentication.k8s.io/v1/selfsubjectreviews', {
@@ -92,7 +92,7 @@ export async function findPerson(namespace: string): Promise<Person | undefined>
   }
 }
 
-/** Begins to follow everything that the person may see. */
+/** Starts to watch everything that the user may see. */
 export function openCluster(person: Person, stopped: AbortSignal): Cluster {
   const within = person.namespace === '' ? '' : `/namespaces/${person.namespace}`;
   const core = `/api/v1${within}`;

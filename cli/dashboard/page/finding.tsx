@@ -18,7 +18,7 @@ interface Explanation {
   };
 }
 
-/** What the scheduler says of a pod that waits: why no machine takes it, and what would help. */
+/** The scheduler's explanation for a pending pod: why it fits on no node, and what would help. */
 function Waiting({ of }: { of: NonNullable<Finding['waiting']> }): VNode | null {
   const [said, setSaid] = useState<Explanation['status'] | undefined>(undefined);
   const path = `/apis/skein.dev/v1/namespaces/${of.namespace}/explanations/pods.${of.name}`;

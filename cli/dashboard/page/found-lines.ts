@@ -1,4 +1,4 @@
-// The lines that answer a search: first those that are there, then what comes, for as long as somebody looks.
+// The results of a log search: first the stored lines, then new ones while the page is open.
 
 import { useEffect, useState } from 'preact/hooks';
 import type { LogEnd, LogLine, LogSearch } from '../log-search.ts';
@@ -6,7 +6,7 @@ import { joinLines, logQuestion } from '../log-search.ts';
 import { linesOf } from './ask.ts';
 
 const PATH = '/apis/skein.dev/v1/logs';
-/** Of the first answer, and of each that asks for older ones. */
+/** The lines in the first response, and in each request for older ones. */
 const LIMIT = 500;
 const SHOWN_LIMIT = 5_000;
 const AGAIN_MS = 3_000;

@@ -1,9 +1,10 @@
-// Single keys: whatever names one by `aria-keyshortcuts` is pressed or focused by it, and `?` lists them all.
+// Keyboard shortcuts: a key activates or focuses the element that names it in `aria-keyshortcuts`, and `?` lists them
+// all.
 
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 
-/** People who speak to their browser may turn single keys off. */
+/** Users of speech input can turn single-key shortcuts off. */
 const OFF = 'skein-no-keys';
 
 const holders = (): HTMLElement[] => [

@@ -1,4 +1,4 @@
-// The last lines of a pod's log, and what it says from now on.
+// The tail of a pod's log, followed live.
 
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
@@ -48,11 +48,11 @@ function useLines(path: string): Said {
 interface Props {
   readonly namespace: string;
   readonly pods: readonly SeenPod[];
-  /** Where the lines of all its pods are searched, those that are gone too. */
+  /** The link to the log search over all pods of the workload, deleted ones too. */
   readonly all: string;
 }
 
-/** Of the worst pod, unless somebody chooses another. */
+/** Shows the least healthy pod, unless the user chooses another. */
 export function LastLines({ namespace, pods, all }: Props): VNode | null {
   const placed = pods.filter(({ pod }) => (pod.spec?.nodeName ?? '') !== '');
   const [chosen, choose] = useState('');
@@ -82,7 +82,7 @@ export function LastLines({ namespace, pods, all }: Props): VNode | null {
 }
 
 function PodLines({ namespace, pod }: { namespace: string; pod: SeenPod }): VNode {
-  // What a container said before it crashed is in the log of the one before.
+  // The output before a crash is in the log of the previous container.
   const isCrashing = pod.state.cause === 'crash' || pod.state.cause === 'memory';
   const container = pod.pod.spec?.containers?.[0]?.name ?? '';
   const which = isCrashing ? 'previous=true' : 'follow=true';

@@ -1,4 +1,4 @@
-// Objects as they are now: a list, then its watch, as kubectl does it. And what has no watch, asked again and again.
+// Live objects for the page: a list and then its watch, as kubectl does it. Resources without a watch are polled.
 //
 //   asking --> live --(nobody answers)--> lost --> live
 //      \--(403)--> refused
@@ -17,7 +17,7 @@ export interface Live<T> {
 }
 
 export interface Followed<T> extends Live<ReadonlyMap<string, T>> {
-  /** Whether the API has said what there is, or that the person may not see it. Before, nothing there means nothing. */
+  /** Whether the API has sent the list, or refused it. Before that, an empty list means nothing. */
   readonly isKnown: ReadonlySignal<boolean>;
 }
 
@@ -31,12 +31,12 @@ interface Told<T> {
   readonly object: T;
 }
 
-/** The pause before the next try: the first, and the longest. */
+/** The retry delay: the first, and the longest. */
 const RETRY_MS = 300;
 const RETRY_LIMIT_MS = 5_000;
-/** Events that come together are shown together. Thousands of objects are drawn anew less often. */
+/** Events are rendered in batches, less often when there are thousands of objects. */
 const gatherMs = (count: number): number => Math.max(50, count / 20);
-/** Connections of a page that slept so long may be dead without knowing it. */
+/** After the page has slept this long, its connections may be dead without an error. */
 const SLEEP_MS = 30_000;
 
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
@@ -44,7 +44,7 @@ const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout
 const keyOf = ({ metadata = {} }: AnyObject): string =>
   metadata.uid ?? `${metadata.namespace}/${metadata.name}`;
 
-/** Aborts when the page returns from a long sleep, so that all is asked anew. */
+/** Aborts when the page wakes from a long sleep, so that everything is requested again. */
 function awake(stopped: AbortSignal): AbortSignal {
   const woken = new AbortController();
   const ended = new AbortController();
@@ -111,10 +111,10 @@ export function follow<T extends AnyObject>(path: string, stopped: AbortSignal):
         waitMs = RETRY_MS;
       } catch (error) {
         const code = error instanceof Refused ? error.code : 0;
-        // Somebody without a token has a certificate, and stays where he is.
+        // A user without a token has a client certificate, and is not signed out.
         if (code === 401 && token.value !== '') return keepToken('');
         if (code === 403 || code === 404) {
-          // What was seen with other rights is not kept as if it were still so.
+          // Objects that were listed with earlier permissions are dropped.
           change().clear();
           return void (state.value = 'refused');
         }
@@ -129,7 +129,7 @@ export function follow<T extends AnyObject>(path: string, stopped: AbortSignal):
   return { value, state, isKnown };
 }
 
-/** Asks again and again while somebody looks. */
+/** Polls while the page is visible. */
 export function poll<T>(path: string, everyMs: number, stopped: AbortSignal): Live<T | undefined> {
   const value = signal<T | undefined>(undefined);
   const state = signal<LiveState>('asking');

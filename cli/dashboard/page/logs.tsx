@@ -1,4 +1,4 @@
-// The page Logs: one field for the question, and the lines of all pods that answer it, also of those that are gone.
+// The Logs page: a search field, and the matching lines of all pods, deleted ones too.
 
 import type { RefObject, VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
@@ -50,7 +50,7 @@ function Row({ line, contains, narrow }: RowProps): VNode {
   );
 }
 
-/** Whose lines are missing, in words. */
+/** Says which nodes' lines are missing. */
 function Missing({ end }: { end: LogEnd }): VNode | null {
   const { silent = [], late = [], copies = [] } = end;
   if (silent.length + late.length + copies.length === 0) return null;
@@ -69,7 +69,7 @@ function Missing({ end }: { end: LogEnd }): VNode | null {
   );
 }
 
-/** Keeps the newest line in sight, unless somebody reads older ones. */
+/** Keeps the newest line in view, unless the user has scrolled up. */
 function useNewest(lines: readonly LogLine[]): RefObject<HTMLOListElement> {
   const box = useRef<HTMLOListElement>(null);
   const isAtEnd = useRef(true);

@@ -1,4 +1,4 @@
-// A tile for each machine: its state, and how much of it is taken.
+// A tile for each machine: its state and its resource usage.
 
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
@@ -7,7 +7,7 @@ import { objectLink } from '../route.ts';
 import type { Cluster } from './cluster.ts';
 import { HealthMark } from './marks.tsx';
 
-/** More than these are shown when somebody asks. */
+/** Further tiles are shown on request. */
 const TILES_LIMIT = 24;
 
 const percent = (part: number): string => `${Math.round(part * 100)}%`;

@@ -1,4 +1,4 @@
-// Shapes for states, so that nothing is told by colour alone, and the sign of Skein.
+// Icons for health states, so that colour is never the only signal, and Skein's logo.
 
 import type { VNode } from 'preact';
 import type { Finding } from '../findings.ts';
@@ -49,7 +49,7 @@ const SHAPES: Readonly<Record<Mark, VNode>> = {
   off: <circle class="ring" cx="8" cy="8" r="6" />,
 };
 
-/** With its word for those who do not see it, unless the word stands beside it. */
+/** Has a text alternative for screen readers, unless the word is shown beside it. */
 export const HealthMark = ({ of, isSaid = false }: { of: Mark; isSaid?: boolean }): VNode => (
   <svg
     class={`mark ${of}`}

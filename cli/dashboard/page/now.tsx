@@ -1,4 +1,4 @@
-// The page Now: a verdict, what needs somebody, the machines, and what changed.
+// The Now page: a summary, the findings, the machines, and recent changes.
 
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
@@ -11,10 +11,10 @@ import { Machines } from './machines.tsx';
 import { HealthMark } from './marks.tsx';
 import { Ago, Heading, Words } from './parts.tsx';
 
-/** More than these are shown when somebody asks. */
+/** Further cards are shown on request. */
 const CARDS_LIMIT = 20;
 
-/** The scheduler explains only the first ones: it looks at all machines for each. */
+/** Only the first pending pods are explained, because the scheduler checks all nodes for each. */
 const asShown = (finding: Finding, at: number): Finding => {
   const { waiting: _, ...brief } = finding;
   return at < CARDS_LIMIT ? finding : brief;

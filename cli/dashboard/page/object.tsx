@@ -6,7 +6,7 @@ import { withoutManagedFields } from '../yaml-text.ts';
 import { askText } from './ask.ts';
 import { Command, Heading } from './parts.tsx';
 
-/** The line that prints the same. */
+/** The command that prints the same YAML. */
 function lineFor(path: string): string {
   const [, namespace, plural = '', name = ''] =
     /(?:\/namespaces\/([^/]+))?\/([^/]+)\/([^/]+)$/.exec(decodeURIComponent(path)) ?? [];

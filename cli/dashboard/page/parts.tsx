@@ -7,7 +7,7 @@ import { plainText } from '../plain-text.ts';
 
 const COPIED_MS = 1_500;
 
-/** The line for a terminal that does the same, to be copied. */
+/** A command line with a copy button. */
 export function Command({ line }: { line: string }): VNode {
   const [isCopied, setCopied] = useState(false);
   const copy = (): void => {
@@ -38,7 +38,7 @@ export const Ago = ({ time, nowMs }: { time: string; nowMs: number }): VNode => 
   </time>
 );
 
-/** What the API says, in which that between backticks is code. */
+/** A message of the API, with text between backticks shown as code. */
 export const Words = ({ text }: { text: string }): VNode => (
   <>
     {plainText(text)
@@ -47,7 +47,7 @@ export const Words = ({ text }: { text: string }): VNode => (
   </>
 );
 
-/** The heading of a page. It gets the focus when the page changes, so that readers hear where they are. */
+/** The heading of a page. It gets the focus when the page changes, so that screen readers announce it. */
 export function Heading({ children }: { children: ComponentChildren }): VNode {
   const heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => {

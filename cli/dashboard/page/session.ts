@@ -1,4 +1,4 @@
-// Who asks: a token that only this tab of this browser keeps, or the certificate that the browser has.
+// The user's credentials: a token that only this browser tab stores, or the browser's client certificate.
 
 import { signal } from '@preact/signals';
 
@@ -16,7 +16,7 @@ export function keepToken(next: string): void {
   token.value = next;
 }
 
-/** Exchanges the word of the link for a token. The address keeps nothing of it. */
+/** Exchanges the link's one-time code for a token, and removes the code from the URL. */
 export async function redeemLink(): Promise<void> {
   const word = /^#word=([\w-]+)$/.exec(location.hash)?.[1];
   if (word === undefined) return;

@@ -1,4 +1,4 @@
-// What somebody sees whom the API does not know yet.
+// The sign-in page, for users who are not authenticated.
 
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';

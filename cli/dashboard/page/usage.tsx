@@ -1,4 +1,4 @@
-// What each workload used in the last hour, as two small lines.
+// Sparklines of each workload's CPU and memory use in the last hour.
 
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
@@ -13,7 +13,7 @@ type Known = readonly [cpu: PodValues, memory: PodValues];
 
 const NOTHING: Known = [new Map(), new Map()];
 
-/** Asks all machines while somebody looks at the page. Without an answer there are no lines. */
+/** Polls the metrics while the page is visible. Without a response there are no sparklines. */
 export function useUsage(): Known {
   const [known, setKnown] = useState(NOTHING);
   useEffect(() => {

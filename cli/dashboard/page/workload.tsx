@@ -1,4 +1,4 @@
-// The page of one workload: how it is and why, what can be done, its pods, what happened, and what it says.
+// The page of one workload: its health and the cause, its actions, pods, Events and logs.
 
 import type { VNode } from 'preact';
 import type { Told } from '../events.ts';

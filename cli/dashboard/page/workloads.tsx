@@ -1,4 +1,4 @@
-// The page Workloads: what runs, how much of it, and a field to find some.
+// The Workloads page: a table of workloads with their ready replicas, and a filter field.
 
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
@@ -13,7 +13,7 @@ import { HealthMark } from './marks.tsx';
 import { Heading } from './parts.tsx';
 import { UsageCell, useUsage } from './usage.tsx';
 
-/** More than these are drawn when somebody asks. */
+/** Further rows are rendered on request. */
 const ROWS_LIMIT = 200;
 
 /** Without registry and hash, which say little in a row. */
@@ -63,7 +63,7 @@ export function WorkloadsPage({ cluster, find }: { cluster: Cluster; find: strin
   const whole = plural(all.length, 'workload');
   const count = find === '' ? whole : `${found.length} of ${whole}`;
   const type = (text: string): void => {
-    // What is typed is no new page: the way back stays short.
+    // Typing adds no entry to the browser's history.
     history.replaceState(null, '', findLink(text));
     dispatchEvent(new HashChangeEvent('hashchange'));
   };
