@@ -11,6 +11,7 @@ export type Room =
   | 'kinds'
   | 'node/containers'
   | 'node/routing'
+  | 'node/storage'
   | 'objects'
   | 'zone/pki'
   | 'zone/health'

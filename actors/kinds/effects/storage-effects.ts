@@ -30,7 +30,7 @@ const FOREIGN_TYPES = {
 const OWN_USER: Idle = { instead: 'such files belong to the user of the pod' };
 
 const ISCSI: Effects = {
-  'node/containers':
+  'node/storage':
     'chapAuthSession fsType initiatorName iqn iscsiInterface lun portals readOnly secretRef targetPortal',
   nobody: {
     chapAuthDiscovery: {
@@ -43,7 +43,8 @@ const ISCSI: Effects = {
 export const STORAGE_EFFECTS: EffectTable = {
   'core.v1.Volume': {
     'node/containers':
-      'configMap csi downwardAPI emptyDir ephemeral hostPath image iscsi name nfs persistentVolumeClaim projected secret',
+      'configMap csi downwardAPI emptyDir ephemeral hostPath image name persistentVolumeClaim projected secret',
+    'node/storage': 'iscsi nfs',
     nobody: { ...FOREIGN_TYPES, gitRepo: NOT_MOUNTED },
   },
   'core.v1.VolumeMount': {
@@ -127,7 +128,8 @@ export const STORAGE_EFFECTS: EffectTable = {
   'core.v1.PersistentVolumeSpec': {
     objects:
       'accessModes capacity claimRef nodeAffinity persistentVolumeReclaimPolicy storageClassName volumeMode',
-    'node/containers': 'csi hostPath iscsi local mountOptions nfs',
+    'node/containers': 'csi hostPath local',
+    'node/storage': 'iscsi mountOptions nfs',
     clients: 'volumeAttributesClassName',
     nobody: {
       ...FOREIGN_TYPES,
@@ -147,10 +149,10 @@ export const STORAGE_EFFECTS: EffectTable = {
   'core.v1.TopologySelectorTerm': { 'zone/scheduling': 'matchLabelExpressions' },
   'core.v1.TopologySelectorLabelRequirement': { 'zone/scheduling': 'key values' },
   'core.v1.CSIVolumeSource': {
-    'node/containers': 'driver fsType nodePublishSecretRef readOnly volumeAttributes',
+    'node/storage': 'driver fsType nodePublishSecretRef readOnly volumeAttributes',
   },
   'core.v1.CSIPersistentVolumeSource': {
-    'node/containers':
+    'node/storage':
       'driver fsType nodeExpandSecretRef nodePublishSecretRef nodeStageSecretRef readOnly volumeAttributes volumeHandle',
     clients: 'controllerExpandSecretRef controllerPublishSecretRef',
   },
@@ -158,7 +160,7 @@ export const STORAGE_EFFECTS: EffectTable = {
   'storage.v1.CSIDriver': { 'zone/storage': 'spec' },
   'storage.v1.CSIDriverSpec': {
     objects: 'attachRequired',
-    'node/containers':
+    'node/storage':
       'fsGroupPolicy podInfoOnMount requiresRepublish serviceAccountTokenInSecrets tokenRequests volumeLifecycleModes',
     'zone/scheduling': 'storageCapacity',
     nobody: {
