@@ -13,10 +13,10 @@ import { hasData } from '../storage/claim-data.ts';
 export const restoreFlags: FlagDefinitions = {
   restore: {
     value: 'FILE',
-    help: 'found a lost cluster again from a backup',
+    help: 'restore a lost cluster from a backup',
   },
   ...passphraseFlag,
-  yes: { help: 'with --restore: the old machines are gone for good, do not ask' },
+  yes: { help: 'with --restore: confirm that the old machines are permanently gone' },
 };
 
 const QUESTION =

@@ -30,11 +30,11 @@ function row({ metadata, spec, status }: SilenceObject): readonly string[] {
 
 export const alertsSilenceCommand: Command = {
   name: NAME,
-  summary: 'Have nobody told of an alert for a while, or show what is silent',
+  summary: 'Silence an alert for a while, or list silences',
   usage: '[RULE [NAME]]',
   flags: {
     for: { value: 'TIME', help: 'how long: 30m, 2h, 7d' },
-    why: { value: 'TEXT', help: 'what others should know' },
+    why: { value: 'TEXT', help: 'reason for the silence' },
     selector: {
       ...selectorFlag['selector']!,
       help: 'only alerts with these labels: namespace=shop,severity=warning',
@@ -83,7 +83,7 @@ export const alertsSilenceCommand: Command = {
 
 export const alertsUnsilenceCommand: Command = {
   name: 'alerts unsilence',
-  summary: 'End silences before their time',
+  summary: 'Remove silences before they expire',
   usage: 'ID...',
   flags: {},
   asksPeer: true,

@@ -39,18 +39,18 @@ async function test(client: Client, receiver: string): Promise<void> {
 
 export const alertsToCommand: Command = {
   name: 'alerts to',
-  summary: 'Have somebody told what is wrong, by webhook, ntfy, Slack or e-mail',
+  summary: 'Send alerts to a webhook, ntfy, Slack or e-mail',
   usage: 'URL',
   flags: {
-    name: { value: 'NAME', help: 'what the receiver is called (default: its type)' },
+    name: { value: 'NAME', help: 'name of the receiver (default: its type)' },
     type: {
       value: 'TYPE',
       help: 'webhook, ntfy, slack, email, alertmanager or heartbeat (default: by the address)',
     },
-    severity: { value: 'LEVEL', help: 'warning (default), or critical: only the worst' },
-    mail: { value: 'ADDRESS', repeatable: true, help: 'who gets the e-mail' },
-    from: { value: 'ADDRESS', help: 'the sender of e-mail (default: the first who gets it)' },
-    token: { value: 'TOKEN', help: 'what the receiver asks for as a bearer token' },
+    severity: { value: 'LEVEL', help: 'lowest severity to send: warning (default) or critical' },
+    mail: { value: 'ADDRESS', repeatable: true, help: 'recipient of the e-mail' },
+    from: { value: 'ADDRESS', help: 'sender of the e-mail (default: the first recipient)' },
+    token: { value: 'TOKEN', help: 'bearer token for the receiver' },
   },
   asksPeer: true,
   examples: [
@@ -114,7 +114,7 @@ const isThere = (error: unknown): boolean =>
 
 export const alertsTestCommand: Command = {
   name: 'alerts test',
-  summary: 'Send a receiver of alerts a test',
+  summary: 'Send a test notification to an alert receiver',
   usage: 'NAME',
   flags: {},
   asksPeer: true,

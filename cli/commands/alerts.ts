@@ -79,7 +79,7 @@ async function receivers(client: Client): Promise<number | undefined> {
 
 export const alertsCommand: Command = {
   name: 'alerts',
-  summary: 'Show what is wrong for long, since when, and who was told',
+  summary: 'Show firing alerts, their age, and who was notified',
   usage: '',
   flags: { ...namespaceFlag, output: { short: 'o', value: 'FORMAT', help: 'json or yaml' } },
   asksPeer: true,

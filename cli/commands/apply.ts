@@ -20,7 +20,7 @@ export const fileFlags: FlagDefinitions = {
     repeatable: true,
     help: 'a file, a directory, an http address, or - for standard input',
   },
-  recursive: { short: 'R', help: 'directories within directories too' },
+  recursive: { short: 'R', help: 'also read subdirectories' },
 };
 
 const DRY_RUNS: Readonly<Record<string, string>> = {
@@ -95,16 +95,16 @@ async function prune(
 
 export const applyCommand: Command = {
   name: 'apply',
-  summary: 'Create or change objects so that they are what a file says',
+  summary: 'Create or update objects from manifests',
   usage: '-f FILE',
   flags: {
     ...fileFlags,
     ...namespaceFlag,
     ...selectorFlag,
     'dry-run': { value: 'HOW', help: 'change nothing: client, or server, which checks too' },
-    'server-side': { help: 'refuse to change what others manage, instead of taking it' },
-    'force-conflicts': { help: 'with --server-side: take it all the same' },
-    prune: { help: 'delete what was applied once and is in no file any more (-l or --all)' },
+    'server-side': { help: 'fail on conflicts with other field managers' },
+    'force-conflicts': { help: 'with --server-side: take over conflicting fields' },
+    prune: { help: 'delete applied objects that are missing from the files (-l or --all)' },
     all: { help: 'with --prune: whatever its labels' },
     'prune-allowlist': {
       value: 'KIND',

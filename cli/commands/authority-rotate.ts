@@ -54,7 +54,9 @@ export const authorityRotateCommand: Command = {
   name: NAME,
   summary: 'Replace the keys that sign certificates and tokens',
   usage: '[--finish]',
-  flags: { finish: { help: 'end the old keys, and kubeconfigs and tokens that they have signed' } },
+  flags: {
+    finish: { help: 'revoke the old keys, and the kubeconfigs and tokens that they signed' },
+  },
   asksPeer: true,
   examples: ['skein authority rotate', 'skein authority rotate --finish'],
   run: async ({ args, terminal, session }) => {

@@ -121,7 +121,7 @@ async function schedule(invocation: Invocation): Promise<void> {
 
 export const backupScheduleCommand: Command = {
   name: NAME,
-  summary: 'Have backups made regularly, or show how that goes',
+  summary: 'Schedule regular backups, or show the schedule and its status',
   usage: '[/DIRECTORY | s3://BUCKET/PREFIX]',
   flags: {
     every: { value: 'TIME', help: `6h, 24h, 7d (default: ${DAY})` },
@@ -129,7 +129,7 @@ export const backupScheduleCommand: Command = {
     keep: { value: 'N', help: `how many are kept (default: ${KEPT})` },
     secret: { value: 'NS/NAME', help: 'the Secret with the keys of the bucket' },
     ...volumeFlags,
-    off: { help: 'make no more' },
+    off: { help: 'remove the schedule' },
     ...passphraseFlag,
   },
   asksPeer: true,

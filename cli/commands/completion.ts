@@ -80,7 +80,7 @@ async function answer(shell: string, given: readonly string[], terminal: Termina
 
 export const completionCommand: Command = {
   name: NAME,
-  summary: 'Print a script by which your shell completes lines of skein',
+  summary: 'Print a shell completion script',
   usage: 'bash|zsh|fish',
   flags: {},
   asksPeer: false,

@@ -52,5 +52,5 @@ function cordoning(command: string, unschedulable: boolean, summary: string): Co
   };
 }
 
-export const cordonCommand = cordoning('cordon', true, 'Let no new pods come to a node');
-export const uncordonCommand = cordoning('uncordon', false, 'Let new pods come to a node again');
+export const cordonCommand = cordoning('cordon', true, 'Mark a node as unschedulable');
+export const uncordonCommand = cordoning('uncordon', false, 'Mark a node as schedulable again');

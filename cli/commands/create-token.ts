@@ -17,8 +17,8 @@ export const createTokenCommand: Command = {
   summary: 'Print a new token of a service account',
   usage: 'SERVICEACCOUNT',
   flags: {
-    duration: { value: 'TIME', help: 'how long it is good: 10m, 24h' },
-    audience: { value: 'NAME', repeatable: true, help: 'for whom it is (default: the API)' },
+    duration: { value: 'TIME', help: 'how long the token is valid: 10m, 24h' },
+    audience: { value: 'NAME', repeatable: true, help: 'audience of the token (default: the API)' },
     ...namespaceFlag,
   },
   asksPeer: true,

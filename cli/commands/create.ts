@@ -35,7 +35,7 @@ function checkWords({ args }: Invocation): void {
 
 const createFromFiles: Command = {
   name: 'create',
-  summary: 'Make the objects of a file; refuses those that are there already',
+  summary: 'Create the objects of a file; fails for those that exist',
   usage: '-f FILE',
   flags: { ...fileFlags, ...namespaceFlag, ...deedFlags },
   asksPeer: true,

@@ -13,7 +13,7 @@ const OBJECTS_LIMIT = 500;
 
 export const describeCommand: Command = {
   name: 'describe',
-  summary: 'Tell everything about an object, with its events',
+  summary: 'Show the details of an object, with its events',
   usage: 'KIND [NAME…] | KIND/NAME…',
   flags: {
     ...namespaceFlag,

@@ -120,7 +120,7 @@ async function compareAll(
 
 export const diffCommand: Command = {
   name: 'diff',
-  summary: 'Show what apply would change; ends with 1 when there is something',
+  summary: 'Show what apply would change; exits with 1 if there are differences',
   usage: '-f FILE',
   flags: { ...fileFlags, ...namespaceFlag },
   asksPeer: true,

@@ -65,7 +65,7 @@ const isHealthy = ({ status }: Diagnosis): boolean =>
 
 export const doctorCommand: Command = {
   name: 'doctor',
-  summary: 'Say what is wrong between the peers, and what to do',
+  summary: 'Diagnose the cluster, and suggest a remedy for each problem',
   usage: '[--probe [--node NAME]]',
   flags: {
     probe: { help: 'first run a real pod on up to ten nodes, and check its network' },

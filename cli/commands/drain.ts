@@ -126,13 +126,13 @@ async function drain(invocation: Invocation, node: string, untilMs: number): Pro
 
 export const drainCommand: Command = {
   name: 'drain',
-  summary: 'Cordon a node; its pods and the lead of the zone move elsewhere',
+  summary: 'Cordon a node, evict its pods, and move Raft leadership away',
   usage: 'NODE…',
   flags: {
     force: { help: 'also pods without a controller: nothing replaces them' },
     'ignore-daemonsets': { help: 'leave pods of daemon sets where they are' },
     'delete-emptydir-data': { help: 'also pods whose emptyDir volumes are lost' },
-    'grace-period': { value: 'SECONDS', help: 'time that pods get to end by themselves' },
+    'grace-period': { value: 'SECONDS', help: 'termination grace period of pods' },
     'pod-selector': { value: 'SELECTOR', help: 'only pods with these labels' },
     timeout: { value: 'TIME', help: `how long to try (default: ${DEFAULT_TIMEOUT_SECONDS}s)` },
   },

@@ -92,7 +92,7 @@ export function planText(evacuation: Evacuation): string {
 
 export const evacuateCommand: Command = {
   name: NAME,
-  summary: 'Empty a zone: others run its copies before it stops them',
+  summary: 'Move all replicas out of a zone; they start elsewhere before they stop',
   usage: 'ZONE',
   flags: {
     plan: { help: 'only show what would move, and what would stay' },

@@ -129,17 +129,17 @@ async function withPast(
 
 export const eventsCommand: Command = {
   name: NAME,
-  summary: 'List what happened, the newest last',
+  summary: 'List events, the newest last',
   usage: '[--for KIND/NAME]',
   flags: {
-    for: { value: 'KIND/NAME', help: 'only to this object' },
+    for: { value: 'KIND/NAME', help: 'only events of this object' },
     types: { value: 'TYPE,…', repeatable: true, help: 'only Normal or Warning' },
-    since: { value: 'TIME', help: 'of this time, also those that the cluster has let go: 24h' },
-    watch: { short: 'w', help: 'go on showing what happens until Ctrl-C' },
+    since: { value: 'TIME', help: 'events of this period, including archived ones: 24h' },
+    watch: { short: 'w', help: 'watch for new events until Ctrl-C' },
     ...namespaceFlag,
     'all-namespaces': { short: 'A', help: 'of all namespaces' },
     output: { short: 'o', value: 'FORMAT', help: 'json, yaml, name or jsonpath=TEMPLATE' },
-    'no-headers': { help: 'no line with the names of the columns' },
+    'no-headers': { help: 'omit the header line' },
   },
   asksPeer: true,
   examples: ['skein events --for deploy/hello --since 24h', 'skein events -A --types Warning -w'],

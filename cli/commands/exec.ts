@@ -29,8 +29,8 @@ export const execCommand: Command = {
   usage: 'POD | KIND/NAME -- COMMAND…',
   flags: {
     container: { short: 'c', value: 'NAME', help: 'which container, when there are several' },
-    stdin: { short: 'i', help: 'give it standard input' },
-    tty: { short: 't', help: 'give it a terminal' },
+    stdin: { short: 'i', help: 'pass standard input to the command' },
+    tty: { short: 't', help: 'allocate a terminal' },
     ...namespaceFlag,
   },
   asksPeer: true,

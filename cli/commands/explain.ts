@@ -129,7 +129,7 @@ function explain(
 
 export const explainCommand: Command = {
   name: NAME,
-  summary: 'Say which fields a kind has, and what they hold',
+  summary: 'Describe the fields of a kind',
   usage: 'KIND[.FIELD…]',
   flags: {
     recursive: { help: 'all fields below too, without their descriptions' },

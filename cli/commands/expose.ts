@@ -117,7 +117,7 @@ function serviceOf(args: Arguments, found: Found): ApiObject {
 
 export const exposeCommand: Command = {
   name: NAME,
-  summary: 'Make a Service for the pods of a deployment, a pod or another Service',
+  summary: 'Create a Service for the pods of a Deployment, a pod or another Service',
   usage: 'KIND/NAME [--port PORT] | -f FILE',
   flags: {
     port: { value: 'PORT', help: 'the port of the Service (default: those of the pods)' },
@@ -128,8 +128,8 @@ export const exposeCommand: Command = {
     selector: { value: 'KEY=VALUE,…', help: 'for pods with these labels' },
     labels: { short: 'l', value: 'KEY=VALUE,…', help: 'labels of the Service' },
     'cluster-ip': { value: 'ADDRESS', help: 'its address, or None for a headless one' },
-    'external-ip': { value: 'ADDRESS', help: 'an address from outside that leads to it too' },
-    'session-affinity': { value: 'HOW', help: 'None (default) or ClientIP: the same pod again' },
+    'external-ip': { value: 'ADDRESS', help: 'an external IP that also routes to the Service' },
+    'session-affinity': { value: 'HOW', help: 'None (default) or ClientIP' },
     ...fileFlags,
     ...namespaceFlag,
     ...deedFlags,

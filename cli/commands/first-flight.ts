@@ -10,7 +10,7 @@ import { pinnedPort } from '../demo/ports.ts';
 
 export const firstFlightCommand: Command = {
   name: 'first-flight',
-  summary: 'Run three peers here and a service on them (npm start)',
+  summary: 'Run a demo cluster of three peers on this machine (npm start)',
   usage: '',
   flags: {
     'mesh-port': { value: 'N', help: 'first of three ports between peers (or SKEIN_MESH_PORT)' },

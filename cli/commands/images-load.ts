@@ -79,10 +79,10 @@ function namesOf({ names, digest }: ArchivedImage, given: string | undefined): r
 
 export const imagesLoadCommand: Command = {
   name: LOAD,
-  summary: 'Bring images from a file, for places without a registry',
+  summary: 'Load images from a file, for sites without a registry',
   usage: 'FILE [--name NAME]',
   flags: {
-    name: { value: 'NAME', help: 'what pods call it, if the file does not say so: app:1' },
+    name: { value: 'NAME', help: 'name of the image, if the file has none: app:1' },
   },
   asksPeer: true,
   examples: [
@@ -120,7 +120,7 @@ export const imagesLoadCommand: Command = {
 
 export const imagesUnloadCommand: Command = {
   name: UNLOAD,
-  summary: 'Take away an image that was loaded; pods that run go on',
+  summary: 'Remove a loaded image; running pods are not affected',
   usage: 'NAME',
   flags: {},
   asksPeer: true,

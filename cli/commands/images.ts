@@ -74,7 +74,7 @@ const settingsText = ({ spec }: Settings): string =>
 
 export const imagesCommand: Command = {
   name: SHOW,
-  summary: 'Show which peer has which images, and what they take of its disk',
+  summary: 'Show which peer has which images, and their disk usage',
   usage: '',
   flags: output,
   asksPeer: true,
@@ -102,12 +102,12 @@ function mirrorsOf(text: string): Readonly<Record<string, readonly string[]>> {
 
 export const imagesSetCommand: Command = {
   name: SET,
-  summary: 'Show or change mirrors of registries, and what happens while one is away',
+  summary: 'Show or change registry mirrors, and the fallback for an outage',
   usage: '[--mirror REGISTRY=URL] [--when-away known|none]',
   flags: {
     mirror: {
       value: 'REGISTRY=URLS',
-      help: 'ask these first, or none: docker.io=https://mirror.example',
+      help: 'mirrors to try first, or none: docker.io=https://mirror.example',
     },
     credentials: {
       value: 'SECRET',
@@ -115,7 +115,7 @@ export const imagesSetCommand: Command = {
     },
     'when-away': {
       value: 'WHAT',
-      help: 'pods that want the newest image get the known one, or none',
+      help: 'known: use the last known image while a registry is down; or none',
     },
     ...output,
   },

@@ -7,7 +7,7 @@ import { assertServices } from '../service/systemd.ts';
 
 export const installCommand: Command = {
   name: 'install',
-  summary: 'Make a peer a service of this machine, or change it',
+  summary: 'Install a peer as a systemd service, or change its flags',
   usage: '[ADDRESS --token TOKEN] [--witness] [--restore FILE]',
   flags: installFlags,
   asksPeer: false,

@@ -11,10 +11,10 @@ const LEAVE_MS = 150_000;
 
 export const leaveCommand: Command = {
   name: 'leave',
-  summary: 'Make a peer leave for good: drain it, end its membership',
+  summary: 'Drain a peer and remove it from the cluster permanently',
   usage: '[--peer URL]',
   flags: {
-    'leave-data': { help: 'also when claims have their data on this peer only: it stays there' },
+    'leave-data': { help: 'leave even if claims have their only data here; the data stays' },
   },
   asksPeer: true,
   examples: ['skein leave --peer peer-3'],

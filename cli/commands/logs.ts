@@ -149,22 +149,22 @@ async function podsOrPast(
 
 export const logsCommand: Command = {
   name: 'logs',
-  summary: 'Print what containers write, or wrote',
+  summary: 'Print or search the logs of containers',
   usage: '[POD | KIND/NAME]',
   flags: {
-    follow: { short: 'f', help: 'go on printing what it writes' },
+    follow: { short: 'f', help: 'follow the log' },
     tail: { value: 'N', help: 'only the last N lines' },
     since: {
       value: 'TIME',
-      help: 'only what is newer than TIME: 30s, 5m, 2h. KIND/NAME then has gone pods, too',
+      help: 'only lines newer than TIME: 30s, 5m, 2h. KIND/NAME then includes deleted pods',
     },
-    until: { value: 'TIME', help: 'only what is older than TIME' },
+    until: { value: 'TIME', help: 'only lines older than TIME' },
     all: { help: 'search the logs of all namespaces' },
     grep: { value: 'TEXT', repeatable: true, help: 'only lines with TEXT' },
     not: { value: 'TEXT', repeatable: true, help: 'only lines without TEXT' },
     regexp: { value: 'PATTERN', repeatable: true, help: 'only lines that match PATTERN' },
     around: { short: 'C', value: 'N', help: 'with N lines before and after each' },
-    node: { value: 'NAME', help: 'only what was written on this node' },
+    node: { value: 'NAME', help: 'only logs of this node' },
     container: { short: 'c', value: 'NAME', help: 'which container, when there are several' },
     'all-containers': { help: 'all containers, one after another' },
     previous: { short: 'p', help: 'of the container before its last restart' },

@@ -63,7 +63,7 @@ const output = { output: { short: 'o', value: 'FORMAT', help: 'json or yaml' } }
 
 export const networkCommand: Command = {
   name: SHOW,
-  summary: 'Show the ranges of Services and pods, and who has which',
+  summary: 'Show the address ranges of Services and pods, and their use',
   usage: '',
   flags: output,
   asksPeer: true,
@@ -85,7 +85,7 @@ const listOf = (text: string | undefined): readonly string[] | undefined => {
 
 export const networkSetCommand: Command = {
   name: SET,
-  summary: 'Change what may change of these',
+  summary: 'Change the network settings of the cluster',
   usage: '[--pool ADDRESSES] [--trusted-lan yes|no] …',
   flags: {
     pool: {
@@ -98,10 +98,10 @@ export const networkSetCommand: Command = {
     },
     'trusted-lan': {
       value: 'YES',
-      help: 'yes if packets of pods may cross it in the clear, or no',
+      help: 'yes if pod traffic may cross the LAN unencrypted, or no',
     },
-    'pod-port': { value: 'PORT', help: 'UDP port for packets of pods between machines' },
-    'pod-range': { value: 'RANGES', help: 'all ranges for pods, the present one first' },
+    'pod-port': { value: 'PORT', help: 'UDP port for pod traffic between machines' },
+    'pod-range': { value: 'RANGES', help: 'all pod ranges, the current one first' },
     'service-range': { value: 'RANGE', hidden: true, help: 'cannot change' },
     ...output,
   },

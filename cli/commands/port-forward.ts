@@ -164,13 +164,13 @@ async function forward(
 
 export const portForwardCommand: Command = {
   name: NAME,
-  summary: 'Reach ports of a pod or a Service from this machine',
+  summary: 'Forward local ports to a pod or a Service',
   usage: 'POD | KIND/NAME [LOCAL:]PORT…',
   flags: {
     address: {
       value: 'ADDRESS,…',
       repeatable: true,
-      help: 'listen there (default: localhost; 0.0.0.0 lets others in)',
+      help: 'listen address (default: localhost; 0.0.0.0 for all interfaces)',
     },
     ...namespaceFlag,
   },

@@ -69,12 +69,12 @@ const isSeries = (
 
 export const queryCommand: Command = {
   name: NAME,
-  summary: 'Ask about metrics of all peers and pods, in PromQL',
+  summary: 'Query the metrics of all peers and pods with PromQL',
   usage: 'QUESTION',
   flags: {
-    since: { value: 'TIME', help: 'how it went since then: 30m, 2h, 7d' },
+    since: { value: 'TIME', help: 'run a range query over this period: 30m, 2h, 7d' },
     output: { short: 'o', value: 'FORMAT', help: 'json, or wide: all labels' },
-    'no-headers': { help: 'no line with the names of the columns' },
+    'no-headers': { help: 'omit the header line' },
   },
   asksPeer: true,
   examples: [

@@ -57,12 +57,12 @@ function stateText({ spec, status }: Rebalance, nowMs: number): string {
 
 export const rebalanceCommand: Command = {
   name: NAME,
-  summary: 'Have pods moved to better nodes, or show which would move',
+  summary: 'Move pods to better nodes automatically, or show which would move',
   usage: '',
   flags: {
     plan: { help: 'show what would move, and why' },
     on: { help: 'move pods from now on, one at a time' },
-    off: { help: 'move no more' },
+    off: { help: 'stop moving pods' },
     output: { short: 'o', value: 'FORMAT', help: 'json or yaml' },
   },
   asksPeer: true,

@@ -48,11 +48,11 @@ async function recover(invocation: Invocation): Promise<number> {
 
 export const recoverCommand: Command = {
   name: 'recover',
-  summary: 'Go on from this peer’s copy when the quorum is lost for good',
+  summary: 'Recover a zone from this peer’s replica after a permanent loss of quorum',
   usage: '[--dry-run]',
   flags: {
     ...dataFlag,
-    'dry-run': { help: 'say what is here and what may be lost, and change nothing' },
+    'dry-run': { help: 'show what this replica has and what may be lost, and change nothing' },
     yes: { help: 'do not ask' },
   },
   asksPeer: false,

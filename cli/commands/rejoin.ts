@@ -6,7 +6,7 @@ import { dataDirectory, dataFlag, rejoinStopped } from '../recover/stopped-peer.
 
 export const rejoinCommand: Command = {
   name: 'rejoin',
-  summary: 'Have a stopped peer give up its log and join its zone anew',
+  summary: 'Discard a stopped peer’s Raft log, so that it joins its zone again',
   usage: '[--data DIR]',
   flags: {
     ...dataFlag,

@@ -230,14 +230,14 @@ function emptyClaims(objects: readonly ApiObject[]): string {
 
 export const restoreCommand: Command = {
   name: 'restore',
-  summary: 'Bring back objects from a backup',
+  summary: 'Restore objects from a backup',
   usage: 'FILE --namespace NAME | FILE KIND/NAME… | FILE --volumes',
   flags: {
     ...namespaceFlag,
     ...passphraseFlag,
     volumes: { help: 'fill the claims that wait for their data after --restore' },
-    overwrite: { help: 'also write over objects that are there' },
-    'dry-run': { help: 'say what would be done, and change nothing' },
+    overwrite: { help: 'also overwrite existing objects' },
+    'dry-run': { help: 'show what would be done, and change nothing' },
   },
   asksPeer: true,
   examples: [

@@ -49,10 +49,13 @@ async function workloadOf({ args, command, session }: Invocation): Promise<Workl
 
 const statusCommand: Command = {
   name: 'rollout status',
-  summary: 'Wait until a workload runs what it says',
+  summary: 'Wait until the rollout of a workload is complete',
   usage: 'deploy/NAME',
   flags: {
-    watch: { short: 'w', help: 'wait until it is done (default; --watch=false only tells)' },
+    watch: {
+      short: 'w',
+      help: 'wait until it is complete (default; --watch=false prints the status)',
+    },
     timeout: { value: 'TIME', help: `how long to wait (default: ${DEFAULT_WAIT_SECONDS}s)` },
     ...namespaceFlag,
   },
@@ -103,7 +106,7 @@ const restartCommand: Command = {
 
 const historyCommand: Command = {
   name: 'rollout history',
-  summary: 'List the kept revisions of a workload',
+  summary: 'List the revisions of a workload',
   usage: 'deploy/NAME',
   flags: namespaceFlag,
   asksPeer: true,
@@ -119,7 +122,7 @@ const historyCommand: Command = {
 
 const undoCommand: Command = {
   name: 'rollout undo',
-  summary: 'Go back to an earlier revision of a workload',
+  summary: 'Roll back to an earlier revision of a workload',
   usage: 'deploy/NAME',
   flags: {
     'to-revision': { value: 'N', help: 'which one (default: the one before)' },

@@ -10,11 +10,11 @@ const REPLICAS_LIMIT = 2 ** 31 - 1;
 
 export const scaleCommand: Command = {
   name: 'scale',
-  summary: 'Say how many replicas a deployment or replica set has',
+  summary: 'Set the number of replicas of a workload',
   usage: 'KIND/NAME… --replicas N',
   flags: {
     replicas: { value: 'N', help: 'how many' },
-    'current-replicas': { value: 'N', help: 'only if it has so many now' },
+    'current-replicas': { value: 'N', help: 'only if this is the current number' },
     ...namespaceFlag,
   },
   asksPeer: true,

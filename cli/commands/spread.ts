@@ -105,13 +105,16 @@ export function spreadText(namespace: string, { spec, status }: Placement): stri
 
 export const spreadCommand: Command = {
   name: NAME,
-  summary: 'Have a namespace in several zones',
+  summary: 'Spread a namespace over several zones',
   usage: 'NAMESPACE',
   flags: {
-    over: { value: 'ZONES', help: 'only these, such as office,paris; one zone brings it home' },
+    over: {
+      value: 'ZONES',
+      help: 'only these zones, such as office,paris; naming one zone ends the spread',
+    },
     prefer: {
       value: 'WHAT',
-      help: 'where the next copy goes: cheapest, even, or order as in --over',
+      help: 'where the next replica goes: cheapest, even, or order as in --over',
     },
     adopt: { help: "replace the other zones' own objects of the same names" },
     'no-admins': { help: 'give administrators of the other zones no rights in it' },

@@ -73,7 +73,7 @@ export const tokenListCommand: Command = {
 
 export const tokenRevokeCommand: Command = {
   name: 'token revoke',
-  summary: 'Take join tokens back: nobody joins with them any more',
+  summary: 'Revoke join tokens',
   usage: 'ID...',
   flags: {},
   asksPeer: true,

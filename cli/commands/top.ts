@@ -149,17 +149,17 @@ const KINDS: Readonly<Record<string, typeof nodeRows>> = {
 
 export const topCommand: Command = {
   name: NAME,
-  summary: 'Show how much processor and memory nodes and pods take',
+  summary: 'Show the CPU and memory usage of nodes and pods',
   usage: 'nodes|pods [NAME]',
   flags: {
     ...selectorFlag,
     'sort-by': { value: 'WHAT', help: 'the greatest first: cpu or memory' },
     containers: { help: 'pods: a line for each container' },
     sum: { help: 'pods: a line for all together' },
-    'show-capacity': { help: 'nodes: shares of the whole machine, not of what pods may have' },
+    'show-capacity': { help: 'nodes: percentages of capacity instead of allocatable' },
     ...namespaceFlag,
     'all-namespaces': { short: 'A', help: 'pods of all namespaces' },
-    'no-headers': { help: 'no line with the names of the columns' },
+    'no-headers': { help: 'omit the header line' },
   },
   asksPeer: true,
   examples: ['skein top nodes', 'skein top pods -A --sort-by memory'],

@@ -10,7 +10,7 @@ import { installCommand } from './install.ts';
 
 export const uninstallCommand: Command = {
   name: 'uninstall',
-  summary: 'Remove that service; with --purge also pods and data',
+  summary: 'Remove the systemd service; with --purge also pods and data',
   usage: '[--purge]',
   flags: {
     purge: { help: 'also remove pods, volumes, network, configuration and data' },

@@ -116,7 +116,7 @@ const joinFlag: FlagDefinitions = {
 
 export const upCommand: Command = {
   name: 'up',
-  summary: 'Run a peer here, in the foreground',
+  summary: 'Run a peer on this machine, in the foreground',
   usage: '[--join ADDRESS --token TOKEN] [--witness]',
   flags: { ...hostFlags, ...joinFlag, ...restoreFlags },
   asksPeer: false,
@@ -137,7 +137,7 @@ export const upCommand: Command = {
 
 export const joinCommand: Command = {
   name: 'join',
-  summary: 'Run a peer here that joins the cluster of another',
+  summary: 'Run a peer on this machine that joins an existing cluster',
   usage: 'ADDRESS --token TOKEN [--witness]',
   flags: hostFlags,
   asksPeer: false,

@@ -52,7 +52,7 @@ export function upgradeText({ status }: Upgrade): string {
 
 export const upgradeCommand: Command = {
   name: 'upgrade',
-  summary: 'Show which version each peer runs, and what an upgrade lacks',
+  summary: 'Show which version each peer runs, and the next step of an upgrade',
   usage: '',
   flags: { output: { short: 'o', value: 'FORMAT', help: 'json or yaml' } },
   asksPeer: true,
@@ -74,7 +74,7 @@ export const upgradeCommand: Command = {
 
 export const upgradeFinishCommand: Command = {
   name: 'upgrade finish',
-  summary: 'Use what is new, once all peers run the new version',
+  summary: 'Raise the format level, once all peers run the new version',
   usage: '',
   flags: {},
   asksPeer: true,

@@ -164,7 +164,10 @@ export const waitCommand: Command = {
       value: 'WHAT',
       help: "condition=NAME, jsonpath='{PATH}'=VALUE, create or delete",
     },
-    timeout: { value: 'TIME', help: 'for all of them (default: 30s; 0 looks once, -1s a week)' },
+    timeout: {
+      value: 'TIME',
+      help: 'for all objects together (default: 30s; 0 checks once, -1s is a week)',
+    },
     all: { help: 'all objects of the kind in the namespace' },
     'all-namespaces': { short: 'A', help: 'of all namespaces' },
     ...selectorFlag,

@@ -68,7 +68,7 @@ function explanationText({ status }: Explanation, nowMs: number): string {
 
 export const whyCommand: Command = {
   name: NAME,
-  summary: 'Say why a pod, a Job or a Deployment waits, and what would help',
+  summary: 'Explain why a pod, a Job or a Deployment is pending, and what would help',
   usage: 'pod/NAME|job/NAME|deployment/NAME',
   flags: {
     ...namespaceFlag,

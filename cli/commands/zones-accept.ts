@@ -5,7 +5,7 @@ import { EXIT, wrongUsage } from '../shell/failure.ts';
 
 export const zonesAcceptCommand: Command = {
   name: 'zones accept',
-  summary: 'Let copies go that their home has lost',
+  summary: 'Delete mirrored objects that no longer exist in their home zone',
   usage: 'NAMESPACE',
   flags: {},
   asksPeer: true,

@@ -23,7 +23,7 @@ async function ask(
 
 export const zonesRemoveCommand: Command = {
   name: 'zones remove',
-  summary: 'Take a zone out that is gone for good, by the votes of the others',
+  summary: 'Remove a permanently lost zone, by vote of the other zones',
   usage: 'ZONE',
   flags: {},
   asksPeer: true,
@@ -43,9 +43,9 @@ export const zonesRemoveCommand: Command = {
 
 export const zonesRecoverCommand: Command = {
   name: 'zones recover',
-  summary: 'Go on alone when most voting zones are lost for good',
+  summary: 'Continue with this zone’s vote when most voting zones are permanently lost',
   usage: '--yes',
-  flags: { yes: { help: 'they are lost, and will not come back as they were' } },
+  flags: { yes: { help: 'confirm that these zones will not return with their data' } },
   asksPeer: true,
   examples: ['skein zones recover --yes'],
   run: async (invocation) => {

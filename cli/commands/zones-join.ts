@@ -6,7 +6,7 @@ import { readToken } from '../host/host-flags.ts';
 
 export const zonesJoinCommand: Command = {
   name: 'zones join',
-  summary: 'Tie this cluster to the zone of another',
+  summary: 'Federate this cluster with another zone',
   usage: 'ADDRESS --token TOKEN [--as NAME]',
   flags: {
     token: {

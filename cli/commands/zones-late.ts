@@ -39,7 +39,7 @@ function manifestOf({ spec: { after } }: LateEdit): readonly unknown[] {
 
 export const zonesLateCommand: Command = {
   name: 'zones late',
-  summary: 'Show what a lost home wrote last, and nobody else has',
+  summary: 'Show the unreplicated writes of a former home zone',
   usage: '',
   flags: { output: { short: 'o', value: 'FORMAT', help: 'yaml: manifests to apply again' } },
   asksPeer: true,

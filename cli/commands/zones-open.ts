@@ -6,7 +6,7 @@ import { EVACUATIONS } from './evacuate.ts';
 
 export const zonesOpenCommand: Command = {
   name: 'zones open',
-  summary: 'Let copies return to a zone that was emptied',
+  summary: 'Let replicas return to an evacuated zone',
   usage: 'ZONE',
   flags: {},
   asksPeer: true,

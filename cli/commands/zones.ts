@@ -83,7 +83,7 @@ export function zonesAdvice(zones: readonly ZoneObject[]): string {
 
 export const zonesCommand: Command = {
   name: 'zones',
-  summary: 'Show all zones: state, room, price, votes',
+  summary: 'Show all zones: state, free capacity, price, votes',
   usage: '',
   flags: { output: { short: 'o', value: 'FORMAT', help: 'json, yaml or name' } },
   asksPeer: true,

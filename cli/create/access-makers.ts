@@ -44,7 +44,7 @@ async function rulesOf({ args, command, invocation }: Order): Promise<readonly F
 
 const role: Maker = {
   kind: 'role',
-  summary: 'Make a Role: what may be done in a namespace',
+  summary: 'Create a Role with permissions in one namespace',
   usage: '--verb VERB,… --resource KIND,…',
   flags: ruleFlags,
   examples: ['skein create role reader --verb get,list,watch --resource pods,pods/log'],
@@ -54,12 +54,15 @@ const role: Maker = {
 const clusterRole: Maker = {
   kind: 'clusterrole',
   namespaced: false,
-  summary: 'Make a ClusterRole: what may be done anywhere',
+  summary: 'Create a ClusterRole with permissions in the whole cluster',
   usage: '--verb VERB,… --resource KIND,…',
   flags: {
     ...ruleFlags,
     'non-resource-url': { value: 'PATH,…', repeatable: true, help: 'on paths such as /metrics' },
-    'aggregation-rule': { value: 'KEY=VALUE,…', help: 'the rules of all ClusterRoles so labelled' },
+    'aggregation-rule': {
+      value: 'KEY=VALUE,…',
+      help: 'aggregate the ClusterRoles with these labels',
+    },
   },
   examples: ['skein create clusterrole watcher --verb get,list,watch --resource nodes'],
   make: async (order) => {
@@ -145,7 +148,7 @@ const clusterRoleBinding: Maker = {
 const serviceAccount: Maker = {
   kind: 'serviceaccount',
   aliases: ['sa'],
-  summary: 'Make a ServiceAccount, as whom pods ask the API',
+  summary: 'Create a ServiceAccount',
   examples: ['skein create serviceaccount robot'],
   make: () => givenFields({ apiVersion: 'v1', kind: 'ServiceAccount' }),
 };

@@ -91,7 +91,7 @@ const fieldsOf = <T>(entries: readonly (readonly [string, T])[]) =>
 const configMap: Maker = {
   kind: 'configmap',
   aliases: ['cm'],
-  summary: 'Make a ConfigMap from values and files',
+  summary: 'Create a ConfigMap from values and files',
   flags: sourceFlags,
   examples: ['skein create configmap settings --from-literal colour=blue --from-file app.conf'],
   make: (order) => {
@@ -151,16 +151,16 @@ const SECRETS: Readonly<
 const secret: Maker = {
   kind: 'secret',
   types: Object.keys(SECRETS),
-  summary: 'Make a Secret from values and files, a certificate or a registry’s password',
+  summary: 'Create a Secret from values and files, a certificate or registry credentials',
   flags: {
     ...sourceFlags,
     type: { value: 'TYPE', help: 'generic: its type (default: Opaque)' },
     cert: { value: 'FILE', help: 'tls: the certificate, PEM' },
     key: { value: 'FILE', help: 'tls: its key, PEM' },
     'docker-server': { value: 'URL', help: 'docker-registry: which registry' },
-    'docker-username': { value: 'NAME', help: 'docker-registry: who' },
+    'docker-username': { value: 'NAME', help: 'docker-registry: the user name' },
     'docker-password': { value: 'TEXT', help: 'docker-registry: the password' },
-    'docker-email': { value: 'ADDRESS', help: 'docker-registry: an address of mail' },
+    'docker-email': { value: 'ADDRESS', help: 'docker-registry: the e-mail address' },
   },
   examples: [
     'skein create secret generic database --from-literal password=secret',

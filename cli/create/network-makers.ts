@@ -29,13 +29,13 @@ const service: Maker = {
   kind: 'service',
   aliases: ['svc'],
   types: Object.keys(TYPES),
-  summary: 'Make a Service for the pods with the label app=NAME',
+  summary: 'Create a Service for the pods with the label app=NAME',
   usage: '--tcp PORT[:TARGET]',
   flags: {
-    tcp: { value: 'PORT[:TARGET]', repeatable: true, help: 'its port, and that of the pods' },
+    tcp: { value: 'PORT[:TARGET]', repeatable: true, help: 'its port and target port' },
     clusterip: { value: 'ADDRESS', help: 'clusterip: its address, or None for a headless one' },
     'node-port': { value: 'PORT', help: 'nodeport: the port on every node' },
-    'external-name': { value: 'NAME', help: 'externalname: the name that it stands for' },
+    'external-name': { value: 'NAME', help: 'externalname: the DNS name that it is an alias of' },
   },
   examples: [
     'skein create service clusterip web --tcp 80:8080',
@@ -107,7 +107,7 @@ function ruleOf(text: string, command: string): Rule {
 const ingress: Maker = {
   kind: 'ingress',
   aliases: ['ing'],
-  summary: 'Make an Ingress that leads hosts and paths to Services',
+  summary: 'Create an Ingress that routes hosts and paths to Services',
   usage: '--rule HOST/PATH=SERVICE:PORT[,tls=SECRET]',
   flags: {
     rule: {
@@ -116,7 +116,10 @@ const ingress: Maker = {
       help: 'HOST/PATH=SERVICE:PORT[,tls=SECRET]; PATH* means all below',
     },
     class: { value: 'NAME', help: 'which ingress class serves it' },
-    'default-backend': { value: 'SERVICE:PORT', help: 'for what no rule fits' },
+    'default-backend': {
+      value: 'SERVICE:PORT',
+      help: 'the backend for requests that match no rule',
+    },
     annotation: { value: 'KEY=VALUE', repeatable: true, help: 'an annotation' },
   },
   examples: ['skein create ingress web --rule "example.org/*=web:80"'],

@@ -8,7 +8,7 @@ const namespace: Maker = {
   kind: 'namespace',
   aliases: ['ns'],
   namespaced: false,
-  summary: 'Make a namespace',
+  summary: 'Create a namespace',
   examples: ['skein create namespace shop'],
   make: () => ({ apiVersion: 'v1', kind: 'Namespace' }),
 };
@@ -16,7 +16,7 @@ const namespace: Maker = {
 const quota: Maker = {
   kind: 'quota',
   aliases: ['resourcequota'],
-  summary: 'Make a ResourceQuota: how much a namespace may hold',
+  summary: 'Create a ResourceQuota',
   usage: '--hard KIND=AMOUNT,…',
   flags: {
     hard: { value: 'KIND=AMOUNT,…', help: 'the limits: cpu=4,memory=8Gi,pods=20' },
@@ -39,12 +39,12 @@ const quota: Maker = {
 const disruptionBudget: Maker = {
   kind: 'poddisruptionbudget',
   aliases: ['pdb'],
-  summary: 'Make a PodDisruptionBudget: how many pods stay while nodes are drained',
+  summary: 'Create a PodDisruptionBudget',
   usage: '--selector KEY=VALUE,… --min-available N',
   flags: {
     selector: { value: 'KEY=VALUE,…', help: 'for pods with these labels' },
-    'min-available': { value: 'N', help: 'so many stay: 2, or 50%' },
-    'max-unavailable': { value: 'N', help: 'no more are missing at once: 1, or 25%' },
+    'min-available': { value: 'N', help: 'pods that must stay available: 2, or 50%' },
+    'max-unavailable': { value: 'N', help: 'pods that may be unavailable at once: 1, or 25%' },
   },
   examples: ['skein create poddisruptionbudget web --selector app=web --min-available 1'],
   make: (order) => {
@@ -77,10 +77,10 @@ const priorityClass: Maker = {
   kind: 'priorityclass',
   aliases: ['pc'],
   namespaced: false,
-  summary: 'Make a PriorityClass: which pods go first',
+  summary: 'Create a PriorityClass',
   usage: '--value N',
   flags: {
-    value: { value: 'N', help: 'the higher, the earlier: up to 1000000000' },
+    value: { value: 'N', help: 'the priority, up to 1000000000' },
     'global-default': { help: 'for pods that name no class' },
     'preemption-policy': { value: 'HOW', help: 'PreemptLowerPriority (default) or Never' },
     description: { value: 'TEXT', help: 'when to use it' },

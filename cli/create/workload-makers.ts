@@ -21,12 +21,12 @@ const containerName = (image: string): string =>
 const deployment: Maker = {
   kind: 'deployment',
   aliases: ['deploy'],
-  summary: 'Make a Deployment of one image or more',
+  summary: 'Create a Deployment of one or more images',
   usage: '--image IMAGE [-- COMMAND…]',
   flags: {
     image: { ...imageFlag, repeatable: true },
     replicas: { short: 'r', value: 'N', help: 'how many pods (default: 1)' },
-    port: { value: 'PORT', help: 'the port on which the container answers' },
+    port: { value: 'PORT', help: 'the port on which the container listens' },
   },
   examples: ['skein create deployment web --image nginx --replicas 3 --port 80'],
   make: (order) => {
@@ -96,11 +96,11 @@ async function jobOfCronJob({ invocation, command }: Order, from: string): Promi
 
 const job: Maker = {
   kind: 'job',
-  summary: 'Make a Job that runs once, or the one of a CronJob now',
+  summary: 'Create a Job, from an image or from a CronJob',
   usage: '--image IMAGE [-- COMMAND…] | --from cronjob/NAME',
   flags: {
     image: imageFlag,
-    from: { value: 'cronjob/NAME', help: 'run what this CronJob runs' },
+    from: { value: 'cronjob/NAME', help: 'use the Job template of this CronJob' },
   },
   examples: [
     'skein create job once --image busybox -- date',
@@ -124,14 +124,14 @@ const RESTARTS = ['OnFailure', 'Never'];
 const cronJob: Maker = {
   kind: 'cronjob',
   aliases: ['cj'],
-  summary: 'Make a CronJob that runs by a schedule',
+  summary: 'Create a CronJob',
   usage: '--image IMAGE --schedule WHEN [-- COMMAND…]',
   flags: {
     image: imageFlag,
     schedule: { value: 'WHEN', help: 'minute, hour, day, month, weekday: "0 3 * * *"' },
     restart: {
       value: 'WHEN',
-      help: 'start a pod’s containers again: OnFailure (default) or Never',
+      help: 'restart policy: OnFailure (default) or Never',
     },
   },
   examples: ['skein create cronjob backup --image busybox --schedule "0 3 * * *" -- date'],

@@ -9,15 +9,21 @@ import type { Terminal } from '../shell/terminal.ts';
 export const auditFlags: FlagDefinitions = {
   'audit-policy': {
     value: 'FILE',
-    help: 'which requests to the API are recorded: a Policy of audit.k8s.io/v1',
+    help: 'audit policy file (audit.k8s.io/v1)',
   },
-  'audit-log': { value: 'FILE', help: 'where (default: audit.log in the directory of --data)' },
-  'audit-log-maxsize': { value: 'MB', help: 'size at which a file is put aside (default: 100)' },
-  'audit-log-maxage': { value: 'DAYS', help: 'how long such files are kept (default: 30)' },
-  'audit-log-maxbackup': { value: 'COUNT', help: 'how many are kept (default: 10)' },
+  'audit-log': { value: 'FILE', help: 'audit log file (default: audit.log in the data directory)' },
+  'audit-log-maxsize': {
+    value: 'MB',
+    help: 'size at which the audit log is rotated (default: 100)',
+  },
+  'audit-log-maxage': { value: 'DAYS', help: 'how long rotated audit logs are kept (default: 30)' },
+  'audit-log-maxbackup': {
+    value: 'COUNT',
+    help: 'how many rotated audit logs are kept (default: 10)',
+  },
   'audit-webhook': {
     value: 'FILE',
-    help: 'a kubeconfig with the server that gets them (default: none)',
+    help: 'kubeconfig of a webhook for audit events (default: none)',
   },
 };
 

@@ -30,33 +30,33 @@ const NETWORKS = ['lan', 'wan'] as const;
 export const hostFlags: FlagDefinitions = {
   name: { value: 'NAME', help: 'name of this peer (default: the host’s name)' },
   zone: { value: 'ZONE', help: 'zone of this peer (default: the token’s, or default)' },
-  data: { value: 'DIR', help: 'where this peer keeps its data' },
+  data: { value: 'DIR', help: 'data directory of this peer' },
   'mesh-listen': {
     value: 'HOST:PORT',
-    help: `where other peers reach it (default: 0.0.0.0:${DEFAULT_MESH_PORT})`,
+    help: `listen address for other peers (default: 0.0.0.0:${DEFAULT_MESH_PORT})`,
   },
   announce: {
     value: 'HOST:PORT',
     repeatable: true,
-    help: 'where others reach it, or none (default: where it listens)',
+    help: 'address to advertise, or none (default: the listen address)',
   },
   network: {
     value: 'KIND',
-    help: 'lan or wan, by how long answers take (default: lan)',
+    help: 'failure-detection timeouts: lan or wan (default: lan)',
   },
   ...rangeFlags,
   'api-listen': {
     value: 'HOST:PORT',
-    help: `where the API answers (default: 0.0.0.0:${DEFAULT_API_PORT})`,
+    help: `listen address of the API (default: 0.0.0.0:${DEFAULT_API_PORT})`,
   },
   label: { value: 'K=V', repeatable: true, help: 'a label of its node' },
   'static-pods': {
     value: 'DIR',
-    help: 'manifests of pods that this peer runs whatever the zone says',
+    help: 'directory with the manifests of static pods',
   },
   'device-drivers': {
     value: 'DIR',
-    help: 'where drivers of devices and storage put their sockets',
+    help: 'directory in which device and CSI drivers register',
   },
   ...auditFlags,
   ...logFlags,
@@ -65,7 +65,7 @@ export const hostFlags: FlagDefinitions = {
     help: 'disk for metrics, 0 for none (default: 2 %, up to 1.5Gi)',
   },
   taint: { value: 'K[=V]:EFFECT', repeatable: true, help: 'a taint of its node' },
-  witness: { help: 'only vote, keep the log and answer the API: no node, no pods' },
+  witness: { help: 'only vote, store the Raft log and serve the API: no node, no pods' },
   'no-controllers': { help: 'run no scheduler and no controllers here, for tests of your own' },
   driver: {
     value: 'DRIVER',
@@ -73,7 +73,7 @@ export const hostFlags: FlagDefinitions = {
     help: 'how pods run: cri or process (default: cri if it answers)',
   },
   'cri-socket': { value: 'PATH', help: 'socket of the container engine (default: found)' },
-  price: { value: 'AMOUNT', help: 'what an hour of this machine costs' },
+  price: { value: 'AMOUNT', help: 'hourly cost of this machine' },
   'price-file': { value: 'FILE', help: 'the same from a file, which is read each minute' },
   token: { value: 'TOKEN', help: 'from `skein token create` at a member; - reads standard input' },
   'token-file': { value: 'FILE', help: 'the file that holds the token' },

@@ -8,11 +8,11 @@ import type { Arguments, FlagDefinitions } from '../shell/flags.ts';
 export const logFlags: FlagDefinitions = {
   'log-budget': {
     value: 'SIZE',
-    help: 'disk for logs of pods that are gone, 0 for none (default: 5 %, up to 10Gi)',
+    help: 'disk for logs of deleted pods, 0 for none (default: 5 %, up to 10Gi)',
   },
   'log-days': {
     value: 'DAYS',
-    help: 'for how long they are kept (default: while there is room)',
+    help: 'retention of these logs (default: while there is space)',
   },
   'log-export': {
     value: 'FILE',
@@ -20,7 +20,7 @@ export const logFlags: FlagDefinitions = {
   },
   'log-copies': {
     value: '0|1',
-    help: '0: no copies of logs at other peers, nor of theirs here (default: 1)',
+    help: '0 turns off log replication to and from this peer (default: 1)',
   },
 };
 
