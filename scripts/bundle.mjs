@@ -9,14 +9,49 @@ const root = dirname(dirname(fileURLToPath(import.meta.url)));
 process.chdir(root);
 const outdir = join(root, 'dist', 'program');
 
-/** Whoever gets the program gets the licences of what is inside it. */
-function licencesOf(inputs) {
+/** @typedef {{ folder: string, name: string, version: string, license?: string }} NpmPackage */
+
+/** @param {string} folder @returns {NpmPackage} */
+function readPackage(folder) {
+  const { name, version, license } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
+  return { folder, name, version, license };
+}
+
+/** @param {Record<string, unknown>} inputs esbuild's inputs, by path @returns {NpmPackage[]} */
+function findBundledPackages(inputs) {
   const inside = /^(?:.*node_modules\/)(?:@[^/]+\/)?[^/]+/;
   const folders = new Set(Object.keys(inputs).flatMap((path) => inside.exec(path)?.[0] ?? []));
-  const texts = [...folders].sort().map((folder) => {
-    const { name, version, license } = JSON.parse(
-      readFileSync(join(folder, 'package.json'), 'utf8'),
-    );
+  return [...folders].sort().map(readPackage);
+}
+
+/** @param {NpmPackage[]} packages @returns {string} their CycloneDX software bill of materials (SBOM) */
+function formatSbom(packages) {
+  const describe = ({ name, version, license }) => ({
+    name,
+    version,
+    ...(typeof license === 'string' ? { licenses: [{ expression: license }] } : {}),
+  });
+  // npm may install the same version of a package in several folders.
+  const libraries = new Map(
+    packages.map((library) => {
+      const purl = `pkg:npm/${library.name.replace('@', '%40')}@${encodeURIComponent(library.version)}`;
+      return [purl, { type: 'library', ...describe(library), purl }];
+    }),
+  );
+  const sbom = {
+    bomFormat: 'CycloneDX',
+    specVersion: '1.5',
+    version: 1,
+    // Skein has no package URL: its name on the npm registry belongs to another project.
+    metadata: { component: { type: 'application', ...describe(readPackage(root)) } },
+    components: [...libraries.values()],
+  };
+  return `${JSON.stringify(sbom, undefined, 2)}\n`;
+}
+
+/** @param {NpmPackage[]} packages @returns {string} their licence texts, which ship with the program */
+function licencesOf(packages) {
+  const texts = packages.map(({ folder, name, version, license }) => {
     const files = readdirSync(folder).filter((file) => /^(licen[cs]e|notice|copying)/i.test(file));
     const words = files.map((file) => readFileSync(join(folder, file), 'utf8').trim());
     return [`${name} ${version}: ${license}`, ...words].join('\n\n');
@@ -190,5 +225,6 @@ for (const name of ['page.html', 'icon.svg']) {
   copyFileSync(join(page, name), join(dashboard, name));
 }
 
-const inputs = { ...ofProgram, ...ofLibraries, ...ofPage.inputs };
-writeFileSync(join(outdir, 'licences.txt'), licencesOf(inputs));
+const bundled = findBundledPackages({ ...ofProgram, ...ofLibraries, ...ofPage.inputs });
+writeFileSync(join(outdir, 'licences.txt'), licencesOf(bundled));
+writeFileSync(join(outdir, 'sbom.cdx.json'), formatSbom(bundled));

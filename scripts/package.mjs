@@ -2,7 +2,7 @@
 // documentation and the examples into an archive. For other processors than this machine's: `npm run package -- x64 arm64`.
 //
 //   dist/release/skein-linux-x64                 runs on a machine without Node
-//   dist/release/skein-0.2.0-linux-x64.tar.gz    the same as `skein`, docs/, examples/, licences
+//   dist/release/skein-0.2.0-linux-x64.tar.gz    the same as `skein`, docs/, examples/, licences, sbom.cdx.json
 
 import {
   copyFileSync,
@@ -78,6 +78,20 @@ async function makeExecutable(processor, builder) {
   return output;
 }
 
+/** @returns {string} the SBOM of the bundled libraries, with the embedded Node added */
+function formatReleaseSbom() {
+  const sbom = JSON.parse(readFileSync(join('dist', 'program', 'sbom.cdx.json'), 'utf8'));
+  const version = run(localEmbeddedNode(), ['--print', 'process.versions.node']).trim();
+  sbom.components.push({
+    type: 'platform',
+    name: 'node',
+    version,
+    purl: `pkg:generic/node@${version}`,
+    cpe: `cpe:2.3:a:nodejs:node.js:${version}:*:*:*:*:*:*:*`,
+  });
+  return `${JSON.stringify(sbom, undefined, 2)}\n`;
+}
+
 function makeArchive(processor, executable) {
   const { version } = JSON.parse(readFileSync('package.json', 'utf8'));
   const name = `skein-${version}`;
@@ -87,6 +101,7 @@ function makeArchive(processor, executable) {
   copyFileSync(executable, join(folder, 'skein'));
   copyFileSync(join('dist', 'program', 'licences.txt'), join(folder, 'licences', 'packages.txt'));
   copyFileSync(join(embeddedNode(processor), 'LICENSE'), join(folder, 'licences', 'node.txt'));
+  writeFileSync(join(folder, 'sbom.cdx.json'), formatReleaseSbom());
   for (const path of ['README.md', 'CHANGELOG.md', 'LICENSE', 'docs', 'examples']) {
     cpSync(path, join(folder, path), { recursive: true });
   }
