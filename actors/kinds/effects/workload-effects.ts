@@ -1,8 +1,6 @@
 // Who acts on the fields of the kinds that make pods.
 
-import type { EffectTable, Idle } from './effects.ts';
-
-const NO_METRIC: Idle = { instead: 'nobody serves such metrics, so the number of pods stays' };
+import type { EffectTable } from './effects.ts';
 
 export const WORKLOAD_EFFECTS: EffectTable = {
   'apps.v1.Deployment': { 'zone/replication': 'spec' },
@@ -71,9 +69,9 @@ export const WORKLOAD_EFFECTS: EffectTable = {
   },
   'autoscaling.v2.HPAScalingPolicy': { 'zone/replication': 'periodSeconds type value' },
   'autoscaling.v2.MetricSpec': {
-    'zone/replication': 'containerResource external pods resource type',
-    nobody: { object: NO_METRIC },
+    'zone/replication': 'containerResource external object pods resource type',
   },
+  'autoscaling.v2.ObjectMetricSource': { 'zone/replication': 'describedObject metric target' },
   'autoscaling.v2.ExternalMetricSource': { 'zone/replication': 'metric target' },
   'autoscaling.v2.PodsMetricSource': { 'zone/replication': 'metric target' },
   'autoscaling.v2.MetricIdentifier': { 'zone/replication': 'name selector' },
