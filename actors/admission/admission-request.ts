@@ -1,4 +1,4 @@
-// What webhooks and policies are asked before something is written or connected, and how they refuse.
+// The admission request that webhooks and policies get before a write or a connection, and their refusals.
 
 import type { Requester } from '../kinds/kind-definition.ts';
 import type { KubernetesObject } from '../kinds/kinds.ts';
@@ -12,12 +12,12 @@ export interface GroupVersionKind {
   readonly kind: string;
 }
 
-/** Hears what the others say besides yes and no. */
+/** Receives what webhooks and policies report besides their verdict. */
 export interface Hearing {
   readonly warn: (text: string) => void;
   /** For the audit log. */
   readonly annotate: (key: string, value: string) => void;
-  /** Called before somebody is asked who may take long to answer. */
+  /** Called before a call that may take long. */
   readonly waits: () => void;
 }
 
@@ -27,7 +27,7 @@ export interface AdmissionRequest {
   readonly served: ServedKind;
   /** Empty for the object itself. */
   readonly subresource: string;
-  /** What `object` and `old` are if they are no objects of that kind, such as a Scale. */
+  /** The kind of `object` and `old` if it is not the served kind, such as a Scale. */
   readonly other?: GroupVersionKind;
   readonly namespace: string;
   readonly name: string;
@@ -38,7 +38,7 @@ export interface AdmissionRequest {
   /** As it would be stored; undefined for a deletion. */
   readonly object: KubernetesObject | undefined;
   readonly old: KubernetesObject | undefined;
-  /** By the monotonic clock: nobody is asked any more after this. */
+  /** The deadline on the monotonic clock, after which no webhook is called. */
   readonly untilMs: number;
   readonly hearing: Hearing;
 }
@@ -60,7 +60,7 @@ const about = ({ served, name }: AdmissionRequest) => ({
   kind: served.names.plural,
 });
 
-/** 403 with the sentence that Kubernetes begins. */
+/** A 403 whose message begins as in Kubernetes. */
 export function forbidden(request: AdmissionRequest, why: string): Refusal {
   const { group, plural } = request.served.names;
   const resource = group === '' ? plural : `${plural}.${group}`;
@@ -72,7 +72,7 @@ export function forbidden(request: AdmissionRequest, why: string): Refusal {
   };
 }
 
-/** 500: somebody who had to be asked did not answer, or not in a way that can be understood. */
+/** A 500: a required webhook or policy did not respond, or its response was invalid. */
 export const internalError = (why: string): Refusal => ({
   code: 500,
   reason: 'InternalError',
@@ -94,7 +94,7 @@ const resourceOf = ({ names }: ServedKind) => {
 export const namespaceOf = ({ served, namespace, name }: AdmissionRequest): string =>
   served.id === 'Namespace' ? name : namespace;
 
-/** The request as others see it, without the objects. `form` is the version that they asked for. */
+/** The request as webhooks and policies see it, without the objects. `form` is the version that they asked for. */
 export function described(request: AdmissionRequest, form: ServedKind) {
   const { served, subresource, other, user } = request;
   return {

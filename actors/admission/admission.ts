@@ -1,4 +1,4 @@
-// Asks webhooks and policies before something is written, whoever writes it.
+// The admission chain: runs webhooks and policies before every write, whoever makes it.
 //
 //   concerns? --no--> written, as if there were none
 //      | yes
@@ -21,20 +21,20 @@ import { askValidating } from './webhooks/validating-webhooks.ts';
 import { webhookForm } from './request-match.ts';
 import type { Hook, WebhookPorts } from './webhooks/webhook.ts';
 
-/** All tries to write one object have this time for webhooks together. */
+/** The total time for webhooks, across all attempts to write one object. */
 export const ADMISSION_MS = 34_000;
 
 export interface Admission {
-  /** Whether a write of this kind may concern anybody at all. Costs next to nothing. */
+  /** Whether any webhook or policy could match a write of this kind. Very cheap. */
   readonly isNeeded: (id: KindId, namespace: string) => boolean;
-  /** Whether one of them is about this request. Costs a comparison with each rule. */
+  /** Whether a webhook or policy matches this request. Costs one comparison per rule. */
   readonly concerns: (request: AdmissionRequest) => boolean;
-  /** The object after all changes, with its defaults; the same one if nobody changes it. */
+  /** The object after all mutations, with its defaults; the same object if nothing mutates it. */
   readonly mutate: (
     request: AdmissionRequest,
     complete: Complete,
   ) => Promise<KubernetesObject | Refusal | undefined>;
-  /** Why it may not be written. */
+  /** The refusal, if the object may not be written. */
   readonly validate: (request: AdmissionRequest) => Promise<Refusal | undefined>;
 }
 

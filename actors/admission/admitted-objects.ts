@@ -1,4 +1,4 @@
-// Lets webhooks and policies see what controllers and peers write. What users write was seen by the API already.
+// Runs admission on the writes of controllers and peers. The API server has already admitted the writes of users.
 //
 //   write --> nobody concerned: written at once
 //         --> changed and judged first, while the writer works on; a refusal is the error `forbidden`
@@ -30,7 +30,7 @@ export interface AdmittedObjectsOptions {
   readonly objects: Objects;
   readonly store: Pick<Store, 'view'>;
   readonly admission: Admission;
-  /** For whom webhooks and policies were asked before. */
+  /** Whether writes on this behalf have already passed admission. */
   readonly isSeen: (behalf: Behalf) => boolean;
   /** The name of this peer's Node. */
   readonly node: string;
@@ -64,7 +64,7 @@ export function createAdmittedObjects(options: AdmittedObjectsOptions): Objects 
     return admission.concerns(request) ? { request, seen } : undefined;
   };
 
-  /** What the server adds to a pod, which it does again after others have changed it. */
+  /** Reapplies the server's built-in pod admission after a mutation. */
   const complete = (request: AdmissionRequest) => (object: KubernetesObject) => {
     if (request.served.id !== 'Pod' || request.operation !== 'CREATE') return object;
     const admitted = admitPod(object as Pod, { view, random });
@@ -148,7 +148,7 @@ const refusedOf = (
     answer instanceof SkeinError ? [{ write: writes[i]!, why: answer.message }] : [],
   );
 
-/** Nobody is asked again about a new object that is still the same. */
+/** Admission is not repeated for a new object that is unchanged. */
 function answersFor(writes: readonly ObjectWrite[], answers: readonly Answer[]): KnownAnswer {
   const known = new Map(writes.map((write, i) => [write.object.metadata?.uid, i]));
   return ({ type, object }) => {

@@ -1,4 +1,4 @@
-// Counts pods and Jobs of controllers in the quotas as webhooks and policies have changed them. Pure.
+// Recomputes the quota charges for controllers' pods and Jobs after webhooks and policies have mutated them. Pure.
 
 import { SkeinError } from '../../runtime/index.ts';
 import type { ObjectView, ObjectWrite } from '../objects/objects.ts';
@@ -6,7 +6,7 @@ import { chargeQuotas } from '../objects/pod-admission/quota.ts';
 import { refused } from './refused-write.ts';
 import type { Answer } from './refused-write.ts';
 
-/** The same writes with the right charges. The error of a quota that has too little room. */
+/** The same writes with corrected charges, or the error of an exceeded quota. */
 export function recharged(
   view: ObjectView,
   before: readonly ObjectWrite[],
@@ -24,7 +24,7 @@ export function recharged(
   return [...writes.filter((write) => !isCharge(write)), ...charges];
 }
 
-/** Refuses the last new pods if there is no room for all, now that others have made them larger. */
+/** Refuses the last new pods if they do not all fit the quota now that mutations have made them larger. */
 export function withoutExcess(
   view: ObjectView,
   writes: readonly ObjectWrite[],

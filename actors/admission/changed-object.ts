@@ -1,4 +1,4 @@
-// Prepares an object once more that webhooks or policies have changed, by all rules of its kind.
+// Prepares an object again after webhooks or policies have mutated it, by all rules of its kind.
 
 import type { PartName, Requester, StatusSubresource } from '../kinds/kind-definition.ts';
 import type { KindId, KubernetesObject } from '../kinds/kinds.ts';
@@ -17,7 +17,7 @@ export interface Change {
   readonly nowMs: number;
 }
 
-/** The object keeps its managers, so what others added belongs to nobody. */
+/** The object keeps its field managers, so fields that mutations added have no owner. */
 export function preparedAgain(
   { stored }: ServedKind,
   { changed, old, part, user, nowMs }: Change,

@@ -1,4 +1,5 @@
-// All webhooks and policies of the zone, compiled once after each change. Without any, asking for them is one look at a flag.
+// The zone's admission webhooks and policies, compiled once after each change. If there are none, a lookup only checks
+// a flag.
 
 import type { Webhook } from '../kinds/admissionregistration/admission-kinds.ts';
 import { CONFIGURING } from '../objects/store/admission-record.ts';
@@ -28,7 +29,7 @@ const hooksOf = (view: Pick<ObjectView, 'list'>, kind: Kind): readonly Hook[] =>
     })),
   );
 
-/** Follows the view as long as that exists. */
+/** Watches the view for as long as the view exists. */
 export function createConfigurations(
   view: Pick<ObjectView, 'list' | 'watch'>,
 ): () => Configurations | undefined {

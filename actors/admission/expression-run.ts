@@ -1,4 +1,4 @@
-// Evaluates the expressions of webhooks and policies for one request.
+// Evaluates the CEL expressions of webhooks and policies for one request.
 
 import { Budget } from '../cel/budget.ts';
 import type { Compiled } from '../cel/expression.ts';
@@ -28,7 +28,7 @@ export type AnswerAccess = (user: Requester, question: AccessQuestion) => Access
 export interface ExpressionPorts {
   readonly view: Pick<ObjectView, 'get' | 'kinds'>;
   readonly answerAccess: AnswerAccess;
-  /** Brings objects of users' kinds into another version. */
+  /** Converts custom resources to another version. */
   readonly convert: Convert;
 }
 

@@ -1,4 +1,4 @@
-// The conditions in CEL that a request must fulfil before a webhook or a policy is asked.
+// `matchConditions`: the CEL conditions that a request must meet before a webhook or a policy applies.
 
 import type { Compiled } from '../cel/expression.ts';
 import { Budget } from '../cel/budget.ts';
@@ -20,7 +20,7 @@ export const compileConditions = (
     compiled: compileAdmission(expression, { hasParams, hasAuthorizer: true }, ['bool']),
   }));
 
-/** False as soon as one is false, whatever else is wrong. Else an error, if there is one. */
+/** False if any condition is false, even if others fail to evaluate. Otherwise an error, if there is one. */
 export function judgeConditions(
   conditions: readonly Condition[],
   values: () => Readonly<Record<string, unknown>>,

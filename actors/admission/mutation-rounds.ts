@@ -1,4 +1,4 @@
-// Lets others change an object one after the other, and asks those who want it once more after later changes.
+// Runs mutating policies and webhooks in order, then reinvokes those with `reinvocationPolicy: IfNeeded`.
 //
 //   policies --> webhooks --> changed? --> what the server makes of it --> those who repeat, if others changed it since
 //                                          (never a third round)
@@ -10,28 +10,31 @@ import type { AdmissionRequest, Refusal } from './admission-request.ts';
 
 /** A webhook or a policy. */
 export interface Mutator {
-  /** Unique among all. */
+  /** Unique among all mutators. */
   readonly id: string;
-  /** Whether it wants to see the object again after others changed it. */
+  /** Whether the mutator is reinvoked after later mutations. */
   readonly repeats: boolean;
-  /** The object, changed or not; undefined if the request does not concern it. `place` is for the audit log. */
+  /**
+   * The object, mutated or not; undefined if the mutator does not match the request. `place` is its position, for the
+   * audit log.
+   */
   readonly mutate: (
     request: AdmissionRequest,
     place: string,
   ) => Promise<KubernetesObject | Refusal | undefined>;
 }
 
-/** What the server itself makes of an object after others changed it. */
+/** The server's built-in mutations, reapplied after webhooks or policies have changed an object. */
 export type Complete = (object: KubernetesObject) => KubernetesObject | Refusal;
 
-/** The object after all changes; the given one if there are none. */
+/** The object after all mutations; the given object if there are none. */
 export async function mutateInRounds(
   mutators: readonly Mutator[],
   request: AdmissionRequest,
   complete: Complete,
 ): Promise<KubernetesObject | Refusal | undefined> {
   let { object } = request;
-  /** Those who want to see what others change from now on, and those for whom there is something new. */
+  /** The mutators that must be reinvoked if the object changes from now on, and those for which it has changed. */
   const waiting = new Set<string>();
   const again = new Set<string>();
   const take = (next: KubernetesObject): void => {

@@ -1,4 +1,4 @@
-// Tells what a write of a controller or a peer would be as a request to the API. Pure.
+// Describes a write of a controller or a peer as the equivalent API request. Pure.
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { StatusSubresource } from '../kinds/kind-definition.ts';
@@ -25,7 +25,9 @@ function bindingOf(pod: Pod): KubernetesObject {
   return binding;
 }
 
-/** Undefined for the end of a deletion, which was seen when it began, and for a write that will fail anyway. */
+/**
+ * Undefined for the last step of a deletion, which was admitted when it began, and for a write that will fail anyway.
+ */
 export function seenWrite(
   { type, kind, object }: ObjectWrite,
   view: Pick<ObjectView, 'get'>,

@@ -1,4 +1,4 @@
-// Shows an object in the version that a webhook or a policy asked for, and reads what it made of it.
+// Converts an object to the version that a webhook or a policy asked for, and converts the mutated object back.
 
 import { apiVersionOf } from '../kinds/kind-table.ts';
 import type { KubernetesObject } from '../kinds/kinds.ts';
@@ -17,7 +17,7 @@ export function shown(
   if (object === undefined || other !== undefined) return object;
   const served = asServed(form, object);
   if (served.kind !== undefined && served.apiVersion !== undefined) return served;
-  // Controllers leave out what the store adds, and others could not read the object without it.
+  // Controllers omit the fields that the store adds, and webhooks could not read the object without them.
   return { ...served, apiVersion: apiVersionOf(form.names), kind: form.names.kind };
 }
 
@@ -38,7 +38,7 @@ export function taken(
   return object;
 }
 
-/** The request with its objects in the version of `form`, where only a user's server can convert them. */
+/** The request with its objects in the version of `form`, for kinds that need a conversion webhook. */
 export async function convertedRequest(
   convert: Convert,
   request: AdmissionRequest,

@@ -1,10 +1,10 @@
-// How a controller or a peer learns that somebody refused its write.
+// The error with which a controller or a peer learns that admission refused its write.
 
 import { SkeinError } from '../../runtime/index.ts';
 import type { ObjectWrite } from '../objects/objects.ts';
 import type { Refusal } from './admission-request.ts';
 
-/** The write as others changed it, or their refusal. */
+/** The write after mutation, or the refusal. */
 export type Answer = ObjectWrite | SkeinError;
 
 export function refused(

@@ -1,4 +1,4 @@
-// Decides whether a webhook or a policy is about a request, and in which version of the kind. Pure.
+// Decides whether a webhook or a policy matches a request, and in which version of the kind. Pure.
 
 import type {
   AdmissionRule,
@@ -36,7 +36,7 @@ function ruleMatches(rule: AdmissionRule, request: AdmissionRequest, form: Serve
   );
 }
 
-/** The version of the kind that one of the rules names, first the one in which it is written. */
+/** A version of the kind that one of the rules names, preferring the version of the request. */
 function formIn(
   rules: readonly AdmissionRule[],
   { matchPolicy }: Pick<MatchResources, 'matchPolicy'>,
@@ -56,7 +56,7 @@ function formIn(
   return undefined;
 }
 
-/** A Namespace that is written is judged by its own new labels. */
+/** A Namespace that is being written is matched by its own new labels. */
 function namespaceLabels(request: AdmissionRequest, view: Kinds) {
   const { served, operation, subresource, object } = request;
   const isWritten = operation === 'CREATE' || operation === 'UPDATE';
@@ -85,7 +85,7 @@ function selects(
   return objects?.length === 0 || fits(request.object) || fits(request.old);
 }
 
-/** The version of the kind in which the webhook wants to see the request; undefined if it is not about it. */
+/** The version of the kind in which the webhook wants to see the request; undefined if the webhook does not match. */
 export function webhookForm(
   webhook: Omit<MatchResources, 'resourceRules'> & { readonly rules?: AdmissionRule[] },
   request: AdmissionRequest,
@@ -95,7 +95,7 @@ export function webhookForm(
   return form !== undefined && selects(webhook, request, view) ? form : undefined;
 }
 
-/** The same for a policy or its binding, where no rules mean everything. */
+/** The same for a policy or its binding, where an empty list of rules matches everything. */
 export function policyForm(
   match: MatchResources | undefined,
   request: AdmissionRequest,

@@ -1,9 +1,9 @@
-// The names by which webhooks and policies know controllers and peers. They are those of Kubernetes.
+// The user names under which webhooks and policies see controllers and peers. They are the same as in Kubernetes.
 
 import type { Requester } from '../kinds/kind-definition.ts';
 import type { Behalf } from '../objects/store/write-origin.ts';
 
-/** Duties whose controller is called otherwise there. */
+/** Duties whose controller has a different name in Kubernetes. */
 const CONTROLLERS: Readonly<Record<string, string>> = {
   'cron-job': 'cronjob-controller',
   'owner-collector': 'generic-garbage-collector',

@@ -1,4 +1,5 @@
-// Definitions without their schemas: enough to see which names are taken, and whether one is being deleted.
+// CustomResourceDefinitions without their schemas: enough to see which names are taken, and whether one is being
+// deleted.
 
 import type { Stored } from '../kinds/kinds.ts';
 import type { ObjectView } from './objects.ts';
@@ -6,7 +7,7 @@ import type { ObjectView } from './objects.ts';
 type Heads = Pick<ObjectView, 'definitionHeads'>;
 type Definition = Stored<'CustomResourceDefinition'>;
 
-/** Those that must not share names. */
+/** The definitions of an API group, which must not share names. */
 export const definitionsOfGroup = (view: Heads, group: string): readonly Definition[] =>
   view.definitionHeads().filter(({ spec }) => spec.group === group);
 

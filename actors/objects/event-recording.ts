@@ -10,13 +10,13 @@ import { parseTimestamp, timestamp } from '../kinds/meta/meta.ts';
 import type { Objects, ObjectView, ObjectWrite } from './objects.ts';
 import { hash32, hash64 } from '../kinds/values/stable-hash.ts';
 
-/** How long an event is kept after it was last written. */
+/** How long an event is retained after it was last written. */
 export const EVENT_KEPT_MS = 3_600_000;
 /** Different messages make at most this many events for one object, reason and component. */
 export const EVENTS_PER_REASON = 8;
-/** This many occurrences are counted at once. */
+/** This many occurrences are counted without delay. */
 const COUNTED_AT_ONCE = 10;
-/** After that, only one occurrence is counted in this time. */
+/** After that, only one occurrence is counted per interval. */
 const COUNTED_EVERY_MS = 300_000;
 const MESSAGE_LIMIT = 1_024;
 /** How much of the object's name is used, so that the event's name stays valid. */
@@ -67,7 +67,7 @@ export function recordEvent(view: ObjectView, occurrence: Occurrence): ObjectWri
   return { type: 'update', kind: 'Event', object };
 }
 
-/** Writes an Event by itself. It is lost if the write fails. */
+/** Writes an Event in a transaction of its own. The event is lost if the write fails. */
 export async function writeEvent(
   objects: Pick<Objects, 'view' | 'write'>,
   occurrence: Omit<Occurrence, 'nowMs' | 'uid'>,
@@ -79,8 +79,8 @@ export async function writeEvent(
 }
 
 /**
- * When the event was last written. What it tells may have happened long before, so `eventTime` does not count. The
- * cluster's own writes are not in `managedFields`; they set `lastTimestamp`.
+ * When the event was last written. The occurrence may be much older, so `eventTime` does not count. The cluster's own
+ * writes are not in `managedFields`; they set `lastTimestamp`.
  */
 export function lastWrittenMs({ metadata, lastTimestamp }: Event): number {
   const tracked = (metadata?.managedFields ?? []).map(({ time }) => time);

@@ -11,7 +11,7 @@ export const finalizersOf = ({ metadata }: KubernetesObject): readonly string[] 
 export const isEnding = ({ metadata }: KubernetesObject): boolean =>
   metadata?.deletionTimestamp !== undefined;
 
-/** Whether the object has ended completely, and only a finalizer still keeps it. */
+/** Whether the object has terminated completely, and only a finalizer keeps it from being removed. */
 export const isOnlyKept = (object: KubernetesObject): boolean =>
   isEnding(object) &&
   finalizersOf(object).length > 0 &&
@@ -60,8 +60,8 @@ export function withoutFinalizer(
 }
 
 /**
- * Others remove these: a namespace is removed by its collector once it is empty, and a pod by its node, which holds
- * its resources.
+ * Other components remove these objects: a namespace is removed by its collector once it is empty, and a pod by its
+ * node, which holds its resources.
  */
 const isLetGoByOthers = (kind: KindId, object: KubernetesObject): boolean =>
   kind === 'Namespace' || (kind === 'Pod' && ((object as Pod).spec?.nodeName ?? '') !== '');

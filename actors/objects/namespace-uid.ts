@@ -1,4 +1,4 @@
-// What outlives a namespace is kept under its uid, so that a later one of the same name inherits nothing.
+// Data that outlives a namespace is stored under its uid, so that a later namespace of the same name inherits nothing.
 
 import type { ObjectView } from './objects.ts';
 

@@ -1,4 +1,4 @@
-// Finds the mesh member behind a Node: the one that the log names, not whoever claims that name.
+// Finds the mesh member behind a Node: the member that the store names, not any member that claims the name.
 
 import type { Member, Mesh } from '../../mesh/index.ts';
 import type { KubernetesObject } from '../kinds/kinds.ts';
@@ -8,7 +8,7 @@ import type { ObjectView } from './objects.ts';
 export const peerOfNode = (node: KubernetesObject | undefined): string | undefined =>
   node?.metadata?.annotations?.['skein.dev/peer-id'];
 
-/** Undefined while this peer knows of none. If the Node names no peer, it is found by its name. */
+/** Undefined while this peer knows no such member. If the Node names no peer, the member is found by name. */
 export function memberOfNode(
   view: Pick<ObjectView, 'get'>,
   mesh: Pick<Mesh, 'member' | 'memberNamed'>,

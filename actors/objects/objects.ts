@@ -22,7 +22,7 @@ export interface KindAndObject {
   readonly object: Stored<KindId>;
 }
 
-/** The kinds that a watcher is told of; `all` includes those that users bring later. */
+/** The kinds that a watcher is notified of; `all` includes custom kinds that are defined later. */
 export type WatchedKinds = readonly KindId[] | 'all';
 
 /** The objects in this peer's replica, read synchronously. */
@@ -30,7 +30,7 @@ export interface ObjectView {
   readonly revision: () => number;
   /** The kinds that are served at this revision. */
   readonly kinds: () => ServedKinds;
-  /** All definitions of users' kinds without their schemas, which take long to parse. */
+  /** All CustomResourceDefinitions without their schemas, which are slow to parse. */
   readonly definitionHeads: () => readonly Stored<'CustomResourceDefinition'>[];
   readonly get: <K extends KindId>(
     kind: K,
@@ -54,7 +54,7 @@ export interface ObjectView {
     namespace: string,
     selector: Selector | undefined,
   ) => readonly Stored<K>[];
-  /** Those of them that have no controller. The others are not even parsed. */
+  /** The matching objects that have no controller. The others are not even parsed. */
   readonly listOrphans: <K extends LabelledKind>(
     kind: K,
     namespace: string,
@@ -105,11 +105,14 @@ export interface RefusedWrite {
   readonly why: string;
 }
 
-/** What a writer does while others are asked about its writes. */
+/** A writer's hooks for the admission of its writes. */
 export interface Asking {
-  /** Called if somebody outside is asked first, who may take long. */
+  /** Called before an external service is asked, which may take long. */
   readonly waits?: () => void;
-  /** What to write instead if these were refused. Undefined for nothing, which is the default. Called once at most. */
+  /**
+   * What to write instead if admission refuses these writes. Undefined for nothing, which is the default. Called at
+   * most once.
+   */
   readonly without?: (refused: readonly RefusedWrite[]) => Proposed | undefined;
 }
 

@@ -1,4 +1,4 @@
-// What the standard `baseline` forbids: known ways out of a container.
+// The Pod Security Standard `baseline`, which forbids known ways to escape a container.
 
 import type { Container } from 'kubernetes-types/core/v1.d.ts';
 import { counted, distinct, namesWhere, quoted, settersOf, valuesOf } from './checked-pod.ts';
@@ -141,7 +141,7 @@ export const procMount: Rule = (pod) => {
   };
 };
 
-/** The same, but for pods with users of their own. */
+/** The same rule, except for pods with their own user namespace. */
 export const unlessOwnUsers =
   (rule: Rule): Rule =>
   (pod) =>
@@ -152,7 +152,7 @@ export const unlessWindows =
   (pod) =>
     pod.isWindows ? undefined : rule(pod);
 
-/** With these types besides the usual ones. */
+/** Allows these SELinux types besides the usual ones. */
 export const seLinuxOptions = (...more: readonly string[]): Rule => {
   const safe = ['', 'container_t', 'container_init_t', 'container_kvm_t', ...more];
   const types = ({ seLinuxOptions: { type = '' } = {} }: SecuritySettings): readonly string[] =>
@@ -181,7 +181,7 @@ export const seLinuxOptions = (...more: readonly string[]): Rule => {
 const SECCOMP_POD = 'seccomp.security.alpha.kubernetes.io/pod';
 const SECCOMP_CONTAINER = 'container.seccomp.security.alpha.kubernetes.io/';
 
-/** Before there were fields for it. */
+/** The annotations that were used before there were seccomp fields. */
 export const seccompAnnotations: Rule = ({ annotations, containers }) => {
   const keys = [SECCOMP_POD, ...containers.map(({ name }) => `${SECCOMP_CONTAINER}${name}`)];
   const wrong = distinct(
@@ -212,7 +212,7 @@ export const seccompProfile: Rule = (pod: CheckedPod) => {
   };
 };
 
-/** Those that concern only the pod, by the version that first allowed them. */
+/** The sysctls that affect only the pod, by the Kubernetes version that first allowed them. */
 const SAFE_SYSCTLS: readonly (readonly [since: number, names: string])[] = [
   [
     0,

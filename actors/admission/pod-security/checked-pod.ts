@@ -1,4 +1,4 @@
-// A pod as the rules of the Pod Security Standards see it, and the words that they share.
+// A pod as the rules of the Pod Security Standards see it, and helpers for their messages.
 
 import type { Container, PodSpec } from 'kubernetes-types/core/v1.d.ts';
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.d.ts';
@@ -38,7 +38,7 @@ export interface CheckedPod {
   readonly settings: SecuritySettings;
   readonly containers: readonly CheckedContainer[];
   readonly isWindows: boolean;
-  /** Root in the pod is nobody outside. */
+  /** The pod has its own user namespace, so root in the pod is unprivileged outside. */
   readonly hasOwnUsers: boolean;
 }
 
@@ -60,7 +60,7 @@ export function checkedPod(metadata: ObjectMeta | undefined, spec: PodSpec): Che
   };
 }
 
-/** What a pod violates, and the places. */
+/** A rule that a pod violates, and where. */
 export interface Violation {
   readonly reason: string;
   readonly detail: string;
@@ -71,7 +71,7 @@ export type Rule = (pod: CheckedPod) => Violation | undefined;
 export const quoted = (names: readonly string[]): string =>
   names.map((name) => `"${name}"`).join(', ');
 
-/** Each once, in the order of letters. */
+/** Sorted alphabetically, without duplicates. */
 export const distinct = (names: readonly string[]): readonly string[] =>
   [...new Set(names)].toSorted((one, other) => (one < other ? -1 : 1));
 
@@ -85,7 +85,7 @@ export const namesWhere = (
 ): readonly string[] =>
   containers.filter((one) => isWrong(one.settings, one)).map(({ name }) => name);
 
-/** Who sets something wrong: the pod, its containers, or both; '' for nobody. */
+/** Names what sets a forbidden value: the pod, its containers, or both; '' if nothing does. */
 export function settersOf(
   pod: CheckedPod,
   isWrong: (settings: SecuritySettings) => boolean,
@@ -97,7 +97,7 @@ export function settersOf(
   ].join(' and ');
 }
 
-/** The wrong values that a pod and its containers set. */
+/** The forbidden values that a pod and its containers set. */
 export const valuesOf = (
   { settings, containers }: CheckedPod,
   wrong: (settings: SecuritySettings) => readonly string[],

@@ -1,4 +1,4 @@
-// Holds pods to the Pod Security Standards that the labels of their namespace name.
+// Pod Security admission: enforces the Pod Security Standards that a namespace's labels name.
 
 import type { Namespace, Pod, PodSpec, PodTemplateSpec } from 'kubernetes-types/core/v1.d.ts';
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.d.ts';
@@ -24,12 +24,12 @@ import {
 import type { Standard } from './security-levels.ts';
 import { violationsOf } from './standard-rules.ts';
 
-/** The most pods that a stricter namespace is compared with. */
+/** The maximum number of existing pods to check when a namespace becomes stricter. */
 const PODS_LIMIT = 1_000;
 
 type View = Pick<ObjectView, 'get' | 'list'>;
 
-/** The kinds that make pods from a template, which is not refused but warned about. */
+/** The kinds with a pod template. Violations in a template cause warnings, not refusals. */
 const MAKERS: ReadonlySet<KindId> = new Set([
   'CronJob',
   'DaemonSet',
@@ -46,7 +46,7 @@ const HARMLESS: ReadonlySet<string> = new Set(
   'attach binding eviction exec log portforward proxy status'.split(' '),
 );
 
-/** Whether the labels of the namespace may say something about objects of this kind. */
+/** Whether the namespace's Pod Security labels may apply to objects of this kind. */
 export function mayBeSecured(view: Pick<View, 'get'>, id: KindId, namespace: string): boolean {
   if (id === 'Namespace') return true;
   if (id !== 'Pod' && !MAKERS.has(id)) return false;
@@ -114,7 +114,7 @@ export function judgeSecurity(view: View, request: AdmissionRequest): Refusal | 
   return undefined;
 }
 
-/** Of a pod that runs, only images can change, and containers be added for a look. */
+/** An update of a running pod can only change images and add ephemeral containers. */
 function isNewImage(next: Pod, old: Pod): boolean {
   const images = ({ spec }: Pod) =>
     [spec?.initContainers, spec?.containers, spec?.ephemeralContainers].map((containers) =>
@@ -137,7 +137,7 @@ const invalidLabels = (
   },
 });
 
-/** Labels must be right, and who makes them stricter hears which pods would be refused. */
+/** Validates the labels. A request that makes them stricter gets warnings about the pods that would be refused. */
 function judgeNamespace(view: View, request: AdmissionRequest): Refusal | undefined {
   const { object, old, name, hearing } = request;
   const next = standardsOf((object as Namespace).metadata?.labels);
@@ -177,7 +177,7 @@ function podWarnings(view: View, namespace: string, standard: Standard): readonl
   ];
 }
 
-/** Pods of one owner are alike. */
+/** Pods with the same owner are alike. */
 function onePerOwnerFirst<P extends KubernetesObject>(pods: readonly P[]): readonly P[] {
   const seen = new Set<string>();
   const [first, others]: [P[], P[]] = [[], []];

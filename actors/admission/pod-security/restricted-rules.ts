@@ -1,4 +1,4 @@
-// What the standard `restricted` wants besides: pods that have no right they do not need.
+// The additional rules of the Pod Security Standard `restricted`: pods get no privileges that they do not need.
 
 import type { Volume } from 'kubernetes-types/core/v1.d.ts';
 import { seccompProfile } from './baseline-rules.ts';

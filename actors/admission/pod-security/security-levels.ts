@@ -4,7 +4,7 @@ import { invalid } from '../../kinds/rules/field-errors.ts';
 import type { FieldError } from '../../kinds/rules/field-errors.ts';
 import type { Labels } from '../../kinds/values/label-selectors.ts';
 
-/** The later, the stricter. */
+/** In order of increasing strictness. */
 const LEVELS = ['privileged', 'baseline', 'restricted'] as const;
 export type Level = (typeof LEVELS)[number];
 
@@ -32,7 +32,7 @@ export const isStricter = (one: Level, other: Level): boolean =>
 export const hasStandards = (labels: Labels = {}): boolean =>
   Object.keys(labels).some((name) => name.startsWith(PREFIX));
 
-/** A label that cannot be read is an error, and then means what is safe: the strictest for `enforce`. */
+/** An invalid label is reported as an error and gets the safe meaning: for `enforce`, the strictest level. */
 export function standardsOf(labels: Labels = {}): {
   readonly standards: Standards;
   readonly errors: readonly FieldError[];
@@ -61,7 +61,7 @@ export function standardsOf(labels: Labels = {}): {
   if (isWarnSaid || !isEnforced || !isStricter(standards.enforce.level, standards.warn.level)) {
     return { standards, errors };
   }
-  // Who enforces a standard wants to hear of workloads whose pods would be refused.
+  // A namespace that enforces a standard also warns about workloads whose pods would be refused.
   const { level, version } = standards.enforce;
   const isVersionSaid = said('warn-version') !== undefined;
   const warn = { level, version: isVersionSaid ? standards.warn.version : version };

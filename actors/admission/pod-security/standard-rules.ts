@@ -8,13 +8,13 @@ import type { Standard } from './security-levels.ts';
 const { unlessOwnUsers, unlessWindows } = baseline;
 
 interface StandardRule {
-  /** The rule of each version and those after it. */
+  /** Each rule applies from its version onwards. */
   readonly versions: readonly (readonly [since: number, rule: Rule])[];
   /** For a restricted rule: the baseline rule that it makes needless. */
   readonly replaces?: string;
 }
 
-/** In the order in which violations are told. */
+/** In the order in which violations are reported. */
 const BASELINE: Readonly<Record<string, StandardRule>> = {
   appArmorProfile: { versions: [[0, baseline.appArmorProfile]] },
   capabilities: { versions: [[0, baseline.capabilities]] },

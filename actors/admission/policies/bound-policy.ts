@@ -1,4 +1,4 @@
-// Policies with the bindings that put them into force, compiled once, and the parameters that a request meets.
+// Admission policies with their bindings, compiled once, and the parameters that apply to a request.
 
 import type { Compiled } from '../../cel/expression.ts';
 import type {
@@ -29,7 +29,7 @@ export interface BoundPolicy<S extends PolicySpec> {
   readonly bindings: readonly { readonly name: string; readonly spec: BindingSpec }[];
   readonly conditions: readonly Condition[];
   readonly variables: NamedExpressions;
-  /** Compiles an expression of this policy, or finds it. */
+  /** Compiles an expression of this policy, or returns it from the cache. */
   readonly compiled: (text: string, results: readonly string[]) => Compiled;
 }
 export type BoundValidation = BoundPolicy<ValidatingPolicySpec>;
@@ -80,7 +80,7 @@ function bound<S extends PolicySpec>(
   };
 }
 
-/** A binding that the request meets, with one of its parameters, or with what is wrong with them. */
+/** A binding that matches the request, with one of its parameters, or with the error in resolving them. */
 export interface Meeting {
   readonly binding: BoundPolicy<PolicySpec>['bindings'][number];
   readonly form: ServedKind;

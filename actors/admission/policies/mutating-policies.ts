@@ -1,4 +1,4 @@
-// Changes an object by the policies that may do so.
+// Applies MutatingAdmissionPolicies to an object.
 
 import { BuiltObject } from '../../cel/built-object.ts';
 import { Budget } from '../../cel/budget.ts';
@@ -103,7 +103,7 @@ function changed(
     : patched(ports.changes, target, made as readonly Operation[]);
 }
 
-/** Types must stand in the fields after which they are called. A patch may begin anywhere in the object. */
+/** A CEL object type must be used in the field that it is named after. A patch may begin anywhere in the object. */
 function checkNames(made: Value): void {
   if (!(made instanceof List)) return checkObjectNames(made);
   for (const operation of made.toArray()) {

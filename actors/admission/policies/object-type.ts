@@ -1,4 +1,4 @@
-// The type that objects of a kind have in expressions, from the kind's schema.
+// Derives the CEL type of a kind's objects from the kind's schema.
 
 import { typeOfSchema } from '../../cel/schema-type.ts';
 import {
@@ -16,7 +16,7 @@ import type { ObjectField, ValueType } from '../../cel/value-type.ts';
 import type { ServedKind } from '../../kinds/served-kinds.ts';
 import { schemaFields } from '../../kinds/schema/schema.ts';
 
-/** The others may be of several types. */
+/** All other scalars may have several types. */
 const SCALARS: Readonly<Record<string, ValueType>> = {
   string: STRING,
   bytes: BYTES,

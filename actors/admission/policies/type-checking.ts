@@ -37,7 +37,7 @@ function namedKinds(spec: ValidatingPolicySpec, kinds: ServedKinds): readonly Se
 const nameOf = ({ names: { group, version, kind } }: ServedKind): string =>
   `${group}/${version}, Kind=${kind}`;
 
-/** Nothing of this changes what the policy does. */
+/** The warnings do not affect what the policy does. */
 export function expressionWarnings(
   spec: ValidatingPolicySpec,
   kinds: ServedKinds,

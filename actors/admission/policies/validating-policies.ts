@@ -1,4 +1,4 @@
-// Judges a request by the policies that may refuse it.
+// Evaluates ValidatingAdmissionPolicies for a request.
 
 import { Budget } from '../../cel/budget.ts';
 import type { Validation } from '../../kinds/admissionregistration/admission-kinds.ts';
@@ -20,7 +20,7 @@ const FAILURES = 'validation.policy.admission.k8s.io/validation_failure';
 
 const CODES: Readonly<Record<string, number>> = { Forbidden: 403, RequestEntityTooLarge: 413 };
 
-/** A rule that is broken, or could not be judged. */
+/** A validation that failed, or could not be evaluated. */
 interface Failure {
   readonly message: string;
   readonly reason: string;
@@ -38,7 +38,7 @@ export interface PolicyPorts extends ExpressionPorts {
 
 type Values = Readonly<Record<string, unknown>>;
 
-/** The words for a broken rule: its messageExpression, its message, or the rule itself. */
+/** The message for a failed validation: its messageExpression, its message, or the expression itself. */
 function messageOf(
   policy: BoundValidation,
   { expression, message = '', messageExpression = '' }: Validation,
@@ -63,7 +63,7 @@ async function judge(
   { form, param, problem }: Meeting,
 ): Promise<Judged> {
   const { spec, conditions, variables } = policy;
-  /** What could not be judged counts as broken, unless the policy says otherwise. */
+  /** An evaluation error counts as a failure, unless the policy's `failurePolicy` says otherwise. */
   const failed = (message: string, index = 0): readonly Failure[] =>
     spec.failurePolicy === 'Ignore' ? [] : [{ message, reason: 'Invalid', index }];
   if (problem !== undefined) return { failures: failed(problem), annotations: [] };
@@ -110,7 +110,7 @@ interface Denied extends Failure {
   readonly binding: string;
 }
 
-/** The first refusal. The others only leave warnings and notes. */
+/** Returns the first refusal. Other failures only add warnings and audit annotations. */
 export async function judgePolicies(
   ports: PolicyPorts,
   policies: readonly BoundValidation[],

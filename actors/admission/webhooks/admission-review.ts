@@ -1,4 +1,4 @@
-// AdmissionReview: the question to a webhook, and its answer. Pure.
+// AdmissionReview: builds the request to a webhook and parses its response. Pure.
 
 import type { ServedKind } from '../../kinds/served-kinds.ts';
 import { described } from '../admission-request.ts';
@@ -12,7 +12,7 @@ type Json = Readonly<Record<string, unknown>>;
 const isJson = (value: unknown): value is Json =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
-/** Go leaves out empty texts. */
+/** Go omits empty strings. */
 const withoutEmpty = (fields: Json): Json =>
   Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== ''));
 
@@ -51,7 +51,7 @@ export interface Expected {
   readonly mayPatch: boolean;
 }
 
-/** Throws an error that says what is wrong with the answer. */
+/** Throws an error that says what is wrong with the response. */
 export function readReview(body: string, { version, uid, mayPatch }: Expected): WebhookAnswer {
   let review: unknown;
   try {
@@ -109,7 +109,7 @@ function readPatch(patch: unknown, patchType: unknown, version: string): unknown
   }
 }
 
-/** The refusal of a webhook, which may choose code and words. */
+/** The refusal of a webhook, which may choose the status code and the message. */
 export function refusalOf(name: string, result: Json): Refusal {
   const { code, reason = '', message = '', details } = result;
   const by = `admission webhook ${JSON.stringify(name)} denied the request`;

@@ -1,4 +1,4 @@
-// A webhook that may change objects, as one of those who are asked in turn.
+// Wraps a mutating webhook as a mutator for the mutation rounds.
 
 import type { KubernetesObject } from '../../kinds/kinds.ts';
 import { sameValue } from '../../kinds/rules/field-rules.ts';

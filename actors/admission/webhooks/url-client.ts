@@ -1,4 +1,4 @@
-// Asks web servers outside the cluster, by HTTPS unless their address says otherwise. Redirects are not followed.
+// An HTTP client for servers outside the cluster: uses HTTPS unless the URL says otherwise. Redirects are not followed.
 
 import { request as requestPlain } from 'node:http';
 import { request as requestSecure } from 'node:https';
@@ -11,13 +11,15 @@ import type { ServiceAnswer } from '../../objects/routing/services/service-clien
 
 export interface UrlQuestion {
   readonly url: URL;
-  /** The server's certificate (PEM), or authorities that may have signed it. Default: those that Node knows. */
+  /**
+   * The server's certificate (PEM), or the authorities that may have signed it. Default: Node's built-in authorities.
+   */
   readonly ca: string | undefined;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string;
   /** Default: POST. */
   readonly method?: 'GET' | 'POST';
-  /** For the whole answer. */
+  /** The timeout for the whole response. */
   readonly timeoutMs: number;
   readonly answerLimitBytes: number;
 }

@@ -1,11 +1,11 @@
-// Asks all webhooks that may refuse a request at once.
+// Calls all validating webhooks concurrently.
 
 import { isRefusal } from '../admission-request.ts';
 import type { AdmissionRequest, Refusal } from '../admission-request.ts';
 import { askHook, concernOf } from './webhook.ts';
 import type { Concern, Hook, WebhookPorts } from './webhook.ts';
 
-/** The refusal of the first that has one. */
+/** Returns the refusal of the first webhook that refuses. */
 export async function askValidating(
   ports: WebhookPorts,
   hooks: readonly Hook[],

@@ -1,23 +1,23 @@
-// What became of a question to a webhook, for those who count it.
+// The outcome of a webhook call, for metrics.
 
 import type { Operation } from '../admission-request.ts';
 
 export type CallOutcome =
   | { readonly type: 'allowed' }
-  /** It refused with this code. */
+  /** The webhook refused with this code. */
   | { readonly type: 'denied'; readonly code: number }
-  /** It did not answer, or not in a way that can be understood. */
+  /** The webhook did not respond, or its response was invalid. */
   | { readonly type: 'failed'; readonly code: number; readonly why: string }
-  /** What it wants to change cannot be changed. */
+  /** The webhook's patch cannot be applied. */
   | { readonly type: 'unusable' };
 
 export interface WebhookCall {
-  /** Of the webhook, unique among all. */
+  /** The webhook's unique id. */
   readonly id: string;
   readonly name: string;
-  /** Whether it may change objects. */
+  /** Whether the webhook is a mutating one. */
   readonly mayPatch: boolean;
-  /** Whether writes pass when it fails. */
+  /** Whether writes pass when the webhook fails (`failurePolicy: Ignore`). */
   readonly isIgnored: boolean;
   readonly operation: Operation;
   readonly seconds: number;

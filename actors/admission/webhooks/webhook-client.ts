@@ -1,4 +1,4 @@
-// Reaches webhooks: in the cluster by Service over the mesh, others by their URL.
+// The webhook client: reaches webhooks in the cluster by Service over the mesh, and others by URL.
 
 import { failed, SkeinError } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
@@ -7,15 +7,15 @@ import { serviceHost } from '../../objects/routing/services/service-client.ts';
 import type { AskService, ServiceAnswer } from '../../objects/routing/services/service-client.ts';
 import type { AskUrl } from './url-client.ts';
 
-/** The longest answer of a webhook. */
+/** The maximum size of a webhook's response. */
 const ANSWER_LIMIT_BYTES = 3 * 1024 * 1024;
-/** How many questions one webhook gets at once. Others wait for their turn. */
+/** The maximum number of concurrent calls to one webhook. Further calls are queued. */
 const CALLS_LIMIT = 64;
-/** How many may wait for one webhook. */
+/** The maximum number of queued calls for one webhook. */
 const WAITING_LIMIT = 1_024;
 
 export interface WebhookQuestion {
-  /** Of the webhook, so that nobody waits for another one. */
+  /** The webhook's id. Each webhook has its own queue, so that calls do not wait for another webhook. */
   readonly id: string;
   readonly client: WebhookClientConfig;
   readonly body: string;
@@ -25,7 +25,7 @@ export interface WebhookQuestion {
 /** Errors: unavailable, timeout, too-large, overloaded. */
 export type AskWebhook = (question: WebhookQuestion) => Promise<Result<ServiceAnswer>>;
 
-/** The address as messages write it. */
+/** The webhook's URL as error messages show it. */
 export function addressOf({ url, service }: WebhookClientConfig, timeoutMs: number): URL {
   const place =
     service === undefined
@@ -49,7 +49,7 @@ export function createWebhookClient(askService: AskService, askUrl: AskUrl): Ask
     else line.asked++;
   };
 
-  /** Hands the place on to the next who waits. */
+  /** Hands the slot to the next queued call. */
   const leave = (id: string, line: Line): void => {
     const next = line.waiting.shift();
     if (next !== undefined) next();

@@ -1,4 +1,4 @@
-// Asks one webhook about one request, and decides what its silence means.
+// Calls one webhook for one request, and applies its `failurePolicy` if the call fails.
 
 import { randomUuid } from '../../../runtime/index.ts';
 import type { Clock, Logger, Random, Result } from '../../../runtime/index.ts';
@@ -21,12 +21,12 @@ import type { AskWebhook } from './webhook-client.ts';
 
 /** A webhook of a configuration. */
 export interface Hook {
-  /** Unique among all. */
+  /** Unique among all webhooks. */
   readonly id: string;
   readonly configuration: string;
   readonly webhook: Webhook;
   readonly conditions: readonly Condition[];
-  /** Whether it may change the object. */
+  /** Whether the webhook is a mutating one. */
   readonly mayPatch: boolean;
 }
 
@@ -35,7 +35,7 @@ export interface WebhookPorts extends ExpressionPorts {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
-  /** Hears what became of each question. */
+  /** Called with the outcome of each call. */
   readonly onCall?: ((call: WebhookCall) => void) | undefined;
 }
 
@@ -45,7 +45,7 @@ export interface Concern {
   readonly request: AdmissionRequest;
 }
 
-/** Undefined if the request does not concern the webhook. */
+/** Undefined if the webhook does not match the request. */
 export async function concernOf(
   ports: ExpressionPorts,
   { webhook, conditions }: Hook,
@@ -61,7 +61,7 @@ export async function concernOf(
   return forbidden(request, verdict.error);
 }
 
-/** What `take` makes of the webhook's answer; undefined if there is none and it need not be there. */
+/** The result of `take` for the webhook's response; undefined if the call failed and failures are ignored. */
 export async function askHook<T extends object>(
   ports: WebhookPorts,
   hook: Hook,
@@ -102,9 +102,9 @@ export async function askHook<T extends object>(
   return taken;
 }
 
-/** Why there is no answer. */
+/** Why the call failed. */
 interface Failure {
-  /** The status with which the server answered, or else that of a server that is not there. */
+  /** The status with which the server responded, or else the status for an unavailable server. */
   readonly code: number;
   readonly why: string;
 }
@@ -143,13 +143,13 @@ async function answerOf(
   }
 }
 
-/** The most characters of a wrong answer that a message repeats. */
+/** The maximum number of characters of an invalid response to quote in a message. */
 const TOLD_LENGTH = 256;
 
 function troubleWith(answered: Result<ServiceAnswer>): string | undefined {
   if (!answered.ok) {
     const { code, message } = answered.error;
-    // Clients look for the words of Go.
+    // Clients look for Go's wording.
     return code === 'timeout' ? `context deadline exceeded: ${message}` : message;
   }
   const { status, body } = answered.value;

@@ -1,14 +1,14 @@
-// A conversation in datagrams as a stream of bytes, so that it goes wherever streams go. Pure.
+// Frames UDP datagrams as a byte stream, so that they can be carried wherever streams can. Pure.
 
 import { Duplex } from 'node:stream';
 
 const LENGTH_BYTES = 2;
-/** What waits for its reader; more is lost, as in any network. */
+/** The maximum of unread bytes. Further datagrams are dropped, as in any network. */
 const WAITING_LIMIT_BYTES = 256 * 1024;
 
 export interface DatagramStream {
   readonly stream: Duplex;
-  /** A datagram for the reader of the stream. */
+  /** Delivers a datagram to the reader of the stream. */
   readonly take: (datagram: Buffer) => void;
 }
 
@@ -35,7 +35,7 @@ export function createDatagramStream(
       done(error);
     },
   });
-  // It may break before its user listens for errors, and its end is told anyway.
+  // The stream may fail before its user listens for errors; the user still sees it close.
   stream.on('error', () => undefined);
   return {
     stream,

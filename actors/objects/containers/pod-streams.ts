@@ -37,7 +37,7 @@ export interface AttachOptions {
 export interface ExecSession {
   /** Ending this stream ends the command's standard input. */
   readonly stdin: NodeJS.WritableStream;
-  /** Both outputs keep what is not read yet, also beyond the command's end. */
+  /** Both outputs buffer unread data, even after the command has exited. */
   readonly stdout: Readable;
   readonly stderr: Readable;
   readonly resize: (columns: number, rows: number) => void;
@@ -57,8 +57,8 @@ export interface PodStreams {
   /** Attaches to the running container's streams, from now on. Also fails with `invalid` if the driver cannot attach. */
   readonly attach: (target: PodTarget, options: AttachOptions) => Promise<Result<ExecSession>>;
   /**
-   * Connects to a port of the pod. With UDP, the stream is that of `datagram-stream.ts`. `client` is the address that network policies judge; without it, a peer connects
-   * for itself or for a user of the API.
+   * Connects to a port of the pod. For UDP, the stream is framed as in `datagram-stream.ts`. `client` is the source
+   * address for network policies; without it, a peer connects for itself or for an API user.
    */
   readonly connect: (
     target: PodTarget,

@@ -1,15 +1,15 @@
-// The question to a server that converts objects, and the check of its answer. Pure.
+// ConversionReview: builds the request to a conversion webhook and validates its response. Pure.
 
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
 import type { KubernetesObject } from '../../kinds/kinds.ts';
 
-/** The versions of this conversation, the best first. They do not differ in what is said here. */
+/** The supported ConversionReview versions, in order of preference. The fields used here are the same in both. */
 const REVIEW_VERSIONS = ['v1', 'v1beta1'] as const;
 
 export interface ConversionQuestion {
   readonly uid: string;
-  /** Those that the server understands. */
+  /** The ConversionReview versions that the webhook understands. */
   readonly reviewVersions: readonly string[];
   readonly apiVersion: string;
   readonly objects: readonly KubernetesObject[];
@@ -38,7 +38,7 @@ export function reviewOf(question: ConversionQuestion): Result<string> {
   );
 }
 
-/** The converted objects. Servers may change labels and annotations, and no other metadata. */
+/** The converted objects. A webhook may change labels and annotations, but no other metadata. */
 export function readReview(
   { uid, apiVersion, objects }: ConversionQuestion,
   body: string,

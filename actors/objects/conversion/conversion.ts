@@ -1,4 +1,4 @@
-// Brings objects of users' kinds from the version in which they were written into another one.
+// Converts custom resources from their stored version to another version.
 //
 // Without a converter, versions differ by their schemas only. With one, it is asked for those that it has not converted
 // before, many at once.
@@ -14,7 +14,7 @@ import { createBoundedCache } from '../../values/bounded-cache.ts';
 import { readReview, reviewOf } from './conversion-review.ts';
 
 const TIMEOUT_MS = 30_000;
-/** The size of one question: an answer of the same size is far below what servers may send. */
+/** The maximum size of one request: a response of the same size is far below the limit for webhook responses. */
 const QUESTION_LENGTH = 1024 * 1024;
 /** The size of the converted objects that are cached, in characters of JSON. */
 const CONVERTED_LENGTH_LIMIT = 16 * 1024 * 1024;
@@ -36,7 +36,7 @@ export type Convert = (
   objects: readonly KubernetesObject[],
 ) => Promise<Result<readonly KubernetesObject[]>>;
 
-/** Whether a server has to convert the object before it can be shown as this kind. */
+/** Whether the object needs a conversion webhook before it can be served as this kind. */
 export const needsConverter = (
   { converter, names }: ServedKind,
   { apiVersion }: KubernetesObject,
@@ -58,7 +58,7 @@ function* inParts(objects: readonly KubernetesObject[]): Generator<readonly Kube
   if (part.length > 0) yield part;
 }
 
-/** Hears whether the converter of a definition answered, or else why not. */
+/** Called after each call to a definition's conversion webhook, with the reason if it failed. */
 export type HearConverter = (definition: string, failure: string | undefined) => void;
 
 export function createConversion(
@@ -102,7 +102,7 @@ export function createConversion(
     if (kind.converter === undefined) {
       return ok(objects.map((object) => (isThere(object) ? object : shaped(object))));
     }
-    /** Undefined for what is not stored yet. */
+    /** Undefined for an object that is not stored yet. */
     const markOf = ({ metadata }: KubernetesObject): string | undefined =>
       metadata?.resourceVersion === undefined
         ? undefined

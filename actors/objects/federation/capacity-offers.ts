@@ -1,13 +1,13 @@
-// What one zone asks another before it gives it copies to run: how many would fit, and at which price?
+// Capacity offers: before assigning replicas to a zone, the home zone asks how many would fit and at what price.
 
 import { z } from 'zod';
 
-/** So many copies are asked for at once. A zone with room for all of them has room for more. */
+/** The maximum number of replicas in one request. A zone that fits all of them is assumed to fit more. */
 export const ASKED_LIMIT = 512;
 
 export const offerQuestion = z.object({
   namespace: z.string().min(1).max(253),
-  /** The Deployment, whose copies may run there already. */
+  /** The Deployment, which may already have replicas in that zone. */
   name: z.string().min(1).max(253),
   /** A pod template. */
   template: z.record(z.string(), z.unknown()),
@@ -17,18 +17,18 @@ export type OfferQuestion = z.infer<typeof offerQuestion>;
 
 const tranche = z.object({
   count: z.int().nonnegative(),
-  /** Of one copy for an hour. */
+  /** The hourly price of one replica. */
   price: z.number().nonnegative(),
 });
-/** Copies of one price. */
+/** A number of replicas at the same price. */
 export type Tranche = Readonly<z.infer<typeof tranche>>;
 
 export const offer = z.object({
-  /** How many more fit, the cheapest first. */
+  /** How many more replicas fit, the cheapest first. */
   fits: z.array(tranche).max(ASKED_LIMIT),
-  /** Those that have a machine there now. */
+  /** The replicas that are currently scheduled in that zone. */
   runs: z.array(tranche).max(100_000),
-  /** Whether anybody has set a price there. Otherwise, all of them are 0. */
+  /** Whether any price is set in that zone. If not, all prices are 0. */
   isPriced: z.boolean(),
 });
 export type Offer = z.infer<typeof offer>;

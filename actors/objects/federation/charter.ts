@@ -1,4 +1,4 @@
-// The charter: which zones there are, which of them vote, and which one writes each shared namespace.
+// The charter: the record of which zones are federated, which of them vote, and the home zone of each shared namespace.
 //
 // Each zone keeps the newest decided charter in its own log, and acts on nothing else. How zones agree on the next one
 // is the business of zone/federation/charter/.
@@ -7,84 +7,85 @@ import type { KeyValue, StoreView } from '../../../consensus/index.ts';
 import type { Result } from '../../../runtime/index.ts';
 
 export interface ZoneEntry {
-  /** The name of its cluster, which is unique. */
+  /** The unique name of the zone's cluster. */
   readonly cluster: string;
   /** The Ed25519 key that signs its members' certificates, in base64. */
   readonly membershipKey: string;
-  /** The authority of its API, in PEM. */
+  /** The certificate authority of the zone's API, in PEM. */
   readonly apiAuthority: string;
   /** The keys that are going to replace these. */
   readonly next?: Pick<ZoneEntry, 'membershipKey' | 'apiAuthority'>;
-  /** Where its voters can be dialled, or could before: `host:port`, newest first. */
+  /** Current and former addresses of the zone's voters: `host:port`, newest first. */
   readonly addresses: readonly string[];
-  /** It votes and runs nothing. */
+  /** The zone votes but runs no pods. */
   readonly isWitness?: true;
-  /** Its machines are being emptied, or stay empty: others run its copies. */
+  /** The zone is drained or being drained: other zones run its replicas. */
   readonly isDrained?: true;
 }
 
 export interface SharedNamespace {
-  /** The one zone that writes it. */
+  /** The home zone: the only zone that accepts writes for the namespace. */
   readonly home: string;
-  /** The version of the charter that named the home. What an earlier home said counts no more. */
+  /** The charter version that named the home zone. Anything that an earlier home zone published is superseded. */
   readonly term: number;
-  /** The zones that have it, with the home. Absent: all. */
+  /** The zones that have the namespace, including the home zone. Absent means all zones. */
   readonly zones?: readonly string[];
-  /** Those of them that leave once others run their copies. */
+  /** The zones that will leave once other zones run their replicas. */
   readonly leaving?: readonly string[];
 }
 
-/** A survivor went on without the votes of the others, because a person said that they are lost. */
+/** A surviving zone continued without the votes of the others, because an operator declared them lost. */
 export interface Recovery {
   readonly zone: string;
-  /** The last version from before that it knew. Who has a later one went on, too. */
+  /** The last earlier version that the survivor knew. A zone with a later version of that epoch has diverged. */
   readonly after: number;
   /** Milliseconds since the Unix epoch, by the clock of that zone. */
   readonly atMs: number;
 }
 
 export interface Charter {
-  /** Grows when a survivor goes on without the others' votes. */
+  /** Incremented when a surviving zone continues without the others' votes. */
   readonly epoch: number;
   /** How each later epoch began. */
   readonly recoveries?: readonly Recovery[];
-  /** Grows by one with each decision. */
+  /** Incremented with each decision. */
   readonly version: number;
   readonly voters: readonly string[];
-  /** While the voters change: those before, most of whom must agree, too. */
+  /** During a change of voters: the old voters, a majority of which must also agree. */
   readonly votersBefore?: readonly string[];
   readonly zones: Readonly<Record<string, ZoneEntry>>;
   readonly namespaces: Readonly<Record<string, SharedNamespace>>;
 }
 
-/** Agrees on the next charter with the other zones. */
+/** The charter client, which agrees on the next charter with the other zones. */
 export interface CharterDesk {
   /**
-   * `next` makes the next charter of the newest decided one, or fails with the reason why not; it may be called again
-   * with a newer one. Its version, its epoch and the terms of homes are set for it. A zone that has no charter founds
-   * one. Resolves when this zone's log has the decided charter.
-   * Errors: those of `next`; invalid, too-large (over a limit); unavailable (which zones did not answer, and the
-   * remedy); conflict (others keep changing it: ask again).
+   * `next` derives the next charter from the newest decided one, or returns an error; it may be called again with a
+   * newer charter. The version, the epoch and the terms of home zones are set automatically. A zone without a charter
+   * creates one. Resolves once this zone has stored the decided charter. Errors: those of `next`; invalid, too-large
+   * (over a limit); unavailable (names the zones that did not respond, and the remedy); conflict (too many concurrent
+   * changes: retry).
    */
   readonly change: (next: (charter: Charter) => Result<Charter>) => Promise<Result<Charter>>;
   /**
-   * Takes the charter of other zones, which names this one `self`. A zone gives its own up only if it is alone in it.
-   * Errors: conflict (it is not alone), invalid (the charter does not name it), unavailable.
+   * Adopts the charter of other zones, in which this zone is called `self`. A zone gives up its own charter only if it
+   * is alone in it. Errors: conflict (it is not alone), invalid (the charter does not name it), unavailable.
    */
   readonly adopt: (charter: Charter, self: string) => Promise<Result<void>>;
   /**
-   * Takes a zone out, by the votes of the others. Its homes go to who has followed them furthest; what nobody else has
-   * is shared no more. Errors: as for `change`; not-found; conflict, while the zone is heard and has homes.
+   * Removes a zone, by the votes of the others. Each of its homes moves to the zone that has mirrored it furthest; a
+   * namespace that no other zone has is no longer shared. Errors: as for `change`; not-found; conflict, while the zone
+   * is reachable and is a home zone.
    */
   readonly remove: (zone: string) => Promise<Result<Charter>>;
   /**
-   * Goes on with the vote of this zone alone, when most voting zones are lost for good. Errors: conflict while most of
-   * them answer, unavailable.
+   * Continues with this zone as the only voter, when most voting zones are permanently lost. Errors: conflict while a
+   * majority of them responds, unavailable.
    */
   readonly recover: () => Promise<Result<Charter>>;
 }
 
-/** All that a zone knows of others has this prefix. */
+/** The prefix of all federation records. */
 export const zonesPrefix = '/skein/zones/';
 export const charterKey = `${zonesPrefix}charter`;
 /** The name of this zone in the charter. */
@@ -92,10 +93,10 @@ export const ownZoneKey = `${zonesPrefix}self`;
 
 type Records = Pick<StoreView, 'get'>;
 
-/** Charters are read for each decision of a controller, and change a few times a month. */
+/** Caches parsed charters: controllers read the charter for every decision, and it changes a few times a month. */
 const readBefore = new WeakMap<KeyValue, Charter>();
 
-/** Undefined in a zone that is tied to no other. */
+/** Undefined in a zone that is not federated. */
 export function charterOf(view: Records): Charter | undefined {
   const kv = view.get(charterKey);
   if (kv === undefined) return undefined;
@@ -120,7 +121,7 @@ export function sharingOf(view: Records, namespace: string): Sharing | undefined
   const self = ownZone(view);
   const charter = charterOf(view);
   if (self === undefined || charter === undefined) return undefined;
-  // A namespace may have the name of what all objects inherit.
+  // A namespace may be named like a property of `Object.prototype`.
   if (!Object.hasOwn(charter.namespaces, namespace)) return undefined;
   const shared = charter.namespaces[namespace]!;
   const allowed = shared.zones ?? Object.keys(charter.zones);

@@ -1,4 +1,4 @@
-// A connection from one zone into another: what it asks for, and the byte that says that it is through.
+// Cross-zone connections: the header that names the target, and the status byte that accepts or refuses it.
 //
 //   open(zone, 'connect', passage) --> the other zone looks for a pod, or its API --> THROUGH, then bytes both ways
 //                                                                                 \-> REFUSED, then the end
@@ -19,7 +19,7 @@ const servicePassage = z.object({
   service: name,
   /** The port of the Service, by name or number. */
   port: z.union([name, z.int().min(1).max(65_535)]),
-  /** Who connects, so that session affinity leads to the same pod again. */
+  /** The client, so that session affinity routes it to the same pod again. */
   client: z.string().max(NAME_LIMIT).default(''),
 });
 export type ServicePassage = z.infer<typeof servicePassage>;
@@ -58,7 +58,7 @@ export function passTo(
       const opened = await ties.open(zone, 'connect', passage);
       if (!opened.ok) return opened;
       stream = opened.value;
-      // Whoever uses the stream hears of its errors. Until then they must not end the peer.
+      // The caller will listen for the stream's errors. Until then they must not crash the peer.
       stream.on('error', () => undefined);
       if (isLate) stream.destroy();
       if (await isThrough(stream)) return opened;
@@ -73,7 +73,7 @@ export function passTo(
   });
 }
 
-/** Takes the first byte off the stream. */
+/** Reads the status byte from the stream. */
 const isThrough = (stream: Duplex): Promise<boolean> =>
   new Promise((resolve) => {
     const settle = (isIn: boolean): void => {
@@ -89,19 +89,19 @@ const isThrough = (stream: Duplex): Promise<boolean> =>
     if (stream.destroyed) refuse();
   });
 
-/** In good order, so that the last word arrives. */
+/** Closes the stream gracefully, so that the last bytes arrive. */
 function hangUp(stream: Duplex, lastWord?: Uint8Array): void {
   stream.end(lastWord);
   stream.resume();
 }
 
-/** What a zone does for a connection that comes in. Undefined refuses it. */
+/** The handlers for incoming cross-zone connections. A handler refuses a connection by returning undefined. */
 export interface Entrances {
   readonly service: (from: string, passage: ServicePassage) => Promise<Duplex | undefined>;
   readonly api?: () => Promise<Duplex | undefined>;
 }
 
-/** Lets connections of other zones in. Returns a function that ends this. */
+/** Accepts connections from other zones. Returns a function that stops accepting them. */
 export const openEntrances = (ties: Pick<Ties, 'handle'>, entrances: Entrances): (() => void) =>
   ties.handle('connect', (from, header, guest) => {
     guest.on('error', () => guest.destroy());

@@ -1,12 +1,12 @@
-// Which workloads of a lost zone others start first: those of high priority, then by name.
+// The failover order: which workloads of a lost zone start first. By descending priority, then by name.
 
 import type { Deployment } from 'kubernetes-types/apps/v1.d.ts';
 import type { ObjectView } from '../objects.ts';
 
-/** Less any priority, it has the same number of digits, and the highest priority comes first. */
+/** Subtracting any priority from this number leaves the same number of digits, so the highest priority sorts first. */
 const ORIGIN = 50_000_000_000;
 
-/** Texts that sort in this order. */
+/** Returns a string that sorts in failover order. */
 export function coveringOrder(
   view: Pick<ObjectView, 'get'>,
   { metadata, spec }: Deployment,

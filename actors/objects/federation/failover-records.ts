@@ -1,4 +1,4 @@
-// Whose copies others run now, from the records of this zone.
+// Reads from this zone's records which zones have currently failed over.
 
 import type { StoreView } from '../../../consensus/index.ts';
 import { charterOf } from './charter.ts';
@@ -8,8 +8,9 @@ import { standingOf } from './zone-records.ts';
 type Records = Pick<StoreView, 'get'>;
 
 /**
- * For which of these zones others run copies now. One that is no longer in the charter never returns. With the place of
- * a workload in the covering order, copies whose turn has not come yet are covered by nobody.
+ * Which of these zones have their replicas run by other zones now. A zone that is no longer in the charter never
+ * returns. If `order` gives a workload's position in the failover order, its replicas do not fail over until their
+ * stage has begun.
  */
 export const absencesOf = (view: Records, zones: readonly string[], order = ''): Absences =>
   new Map(

@@ -1,4 +1,4 @@
-// Whether this zone may write the shared namespaces whose home it is, and the records that say so.
+// Whether this zone may accept writes as the home zone of a shared namespace, and the records that decide it.
 //
 //   no        the newest charter here names another home, or this one has given the namespace away
 //   surely    and most voting zones have lately said that they know no other charter: nobody else is its home
@@ -12,23 +12,23 @@ import type { StoreView } from '../../../consensus/index.ts';
 import { charterOf, ownZone, zonesPrefix } from './charter.ts';
 import type { Charter } from './charter.ts';
 
-/** Bound to a lease that the zone holds here: it is heard. */
+/** Attached to the lease that another zone holds here: it exists while that zone is reachable. */
 export const heardPrefix = `${zonesPrefix}heard/`;
 export const heardKey = (zone: string): string => `${heardPrefix}${zone}`;
-/** There since this zone has seen the lease of the other end. */
+/** Exists once this zone has seen the other zone's lease expire. */
 export const silentPrefix = `${zonesPrefix}silent/`;
 export const silentKey = (zone: string): string => `${silentPrefix}${zone}`;
-/** How far this zone has followed that home: JSON with the epoch of its log and the revision there. */
+/** How far this zone has mirrored a home zone: JSON with the epoch and revision of that zone's Raft log. */
 export const followedPrefix = `${zonesPrefix}followed/`;
-/** What this zone has had whole of that home: JSON with the namespaces as keys. */
+/** The namespaces of a home zone that this zone has mirrored completely: JSON with the namespaces as keys. */
 export const coveredPrefix = `${zonesPrefix}covered/`;
-/** What this zone gives away, from before it asks for that until a newer charter is known. */
+/** The namespaces that this zone is handing over, from before it proposes the change until it knows a newer charter. */
 export const givenKey = `${zonesPrefix}given`;
-/** There while most voting zones confirm this one; bound to the lease of the duty that asks them. */
+/** Exists while a majority of voting zones confirms this zone's lease; attached to the lease of the charter duty. */
 export const confirmedKey = `${zonesPrefix}confirmed`;
 
 export interface Given {
-  /** Of the charter by which it was the home. */
+  /** The version of the charter under which this zone was the home zone. */
   readonly version: number;
   readonly namespaces: readonly string[];
 }
@@ -37,14 +37,14 @@ export type HomeRight = 'surely' | 'alone' | 'no';
 
 export interface HomeFacts {
   readonly self: string;
-  /** The newest that is known to be decided. */
+  /** The newest charter that is known to be decided. */
   readonly charter: Charter;
   readonly given: Given | undefined;
-  /** Whether most voting zones still hold its lease, and none of these knows a newer charter. */
+  /** Whether this zone still holds a lease at a majority of voting zones, none of which knows a newer charter. */
   readonly isConfirmed: boolean;
 }
 
-/** The rule, for whoever has the facts. */
+/** The rule of `holdsHome`, as a function of the facts alone. */
 export function homeRight(
   { self, charter, given, isConfirmed }: HomeFacts,
   namespace: string,
@@ -64,7 +64,7 @@ export function givenBy(view: Records): Given | undefined {
   return kv === undefined ? undefined : (JSON.parse(kv.value) as Given);
 }
 
-/** May this zone write that namespace? `no` for one that is not shared, too. */
+/** Whether this zone may write the namespace. Also `no` for a namespace that is not shared. */
 export function holdsHome(view: Records, namespace: string): HomeRight {
   const [charter, self] = [charterOf(view), ownZone(view)];
   if (charter === undefined || self === undefined) return 'no';

@@ -1,29 +1,29 @@
-// How many copies of a shared workload run in this zone: its own, and its part for zones that do not run theirs.
+// How many replicas of a shared workload run in this zone: its own, plus those failed over from other zones.
 //
 // Every zone computes this alone, from the same shares. Those that hear each other get parts of one sum; who is parted
 // from the others runs too many copies, never too few.
 
 import type { Shares, Standing } from './zone-records.ts';
 
-/** Why others run copies for a zone. A drained one is heard, but its machines are to be empty. */
+/** Why other zones run a zone's replicas. A drained zone is reachable, but its machines should be empty. */
 export interface Absence {
   readonly state: Standing['state'] | 'drained';
-  /** Which part of its copies others run for it. */
+  /** The fraction of the zone's replicas that other zones run. */
   readonly covered: number;
 }
 
-/** Zones that take full part have none. */
+/** By zone. Zones that run all their own replicas have no entry. */
 export type Absences = ReadonlyMap<string, Absence>;
 
-/** What runs now. */
+/** The replicas that run now. */
 export interface Running {
-  /** How many copies this zone has decided to run until now. */
+  /** How many replicas this zone last decided to run. */
   readonly here: number;
-  /** How many are available in another zone, as far as it told. */
+  /** How many replicas another zone has reported as available. */
   readonly availableIn: (zone: string) => number;
 }
 
-/** Gives up a copy only when its replacement is available. */
+/** Removes a replica only once its replacement is available. */
 export function copiesHere(
   shares: Shares,
   self: string,
@@ -40,7 +40,7 @@ export function copiesHere(
   return Math.min(here, wanted + missing);
 }
 
-/** How many copies each zone has to run, as one of them sees it. Zones without any are left out. */
+/** How many replicas each zone should run, from one zone's point of view. Zones without replicas are left out. */
 export function divide(
   { copies, standIns, claims }: Shares,
   self: string,
@@ -52,14 +52,14 @@ export function divide(
   const stateOf = (zone: string) => absences.get(zone)?.state;
   const heard = zones.filter((zone) => zone === self || stateOf(zone) !== 'silent');
   const open = heard.filter((zone) => stateOf(zone) !== 'drained');
-  // Machines that should be empty are better than none.
+  // Running on drained machines is better than not running at all.
   const running = new Set(open.length > 0 ? open : heard);
   const coveredOf = (zone: string): number => {
     if (!running.has(zone)) return stateOf(zone) === 'silent' ? absences.get(zone)!.covered : 1;
     return zone !== self && stateOf(zone) === 'returning' ? absences.get(zone)!.covered : 0;
   };
   const division = new Map<string, number>();
-  /** The first of these zones runs them, and the next one what that does not surely run. */
+  /** The first of these zones gets the replicas, and the next zone gets those that the first is not sure to run. */
   const give = (count: number, [zone, ...next]: readonly string[]): void => {
     if (count === 0 || zone === undefined) return;
     if (running.has(zone)) division.set(zone, (division.get(zone) ?? 0) + count);
@@ -79,7 +79,7 @@ export function divide(
       const order = [...names.slice(at), ...names.slice(0, at), ...others];
       give(Math.ceil(part * covered), order);
     });
-    // Nobody was named for these.
+    // These replicas have no failover target.
     give(Math.ceil(left * covered), [...names, ...others]);
   }
   return division;

@@ -1,4 +1,5 @@
-// Which version of the home's object a copy shows, so that a write elsewhere can say what it was decided from.
+// Origin records: which revision of the home zone's object a mirrored object shows, so that a write from another zone
+// can state its precondition.
 //
 //   /skein/zones/origins/registry/services/shop/web    41 paris        its modRevision in the home paris
 //                                                      41 paris UID    and its uid, where the copy has another one
@@ -14,18 +15,18 @@ import { zonesPrefix } from './charter.ts';
 
 export const originsPrefix = `${zonesPrefix}origins`;
 
-/** The key for the copy with this key in the store, such as `/registry/services/shop/web`. */
+/** The origin key of the mirrored object with this store key, such as `/registry/services/shop/web`. */
 export const originKey = (at: string): string => `${originsPrefix}${at}`;
 
 type Records = Pick<StoreView, 'get'>;
 
 export interface Origin {
   readonly revision: number;
-  /** The zone that told it. */
+  /** The zone that published the object. */
   readonly home: string;
-  /** Absent when it is that of the copy. */
+  /** Absent if the mirrored object has the same uid. */
   readonly uid?: string | undefined;
-  /** This was the home before, and what it started stays here. */
+  /** This zone is a former home zone, and the workload that it started stays here. */
   readonly isActedOnHere?: boolean | undefined;
 }
 
@@ -34,7 +35,7 @@ const HERE = 'here';
 export const formatOrigin = ({ revision, home, uid, isActedOnHere = false }: Origin): string =>
   [revision, home, uid ?? '-', ...(isActedOnHere ? [HERE] : [])].join(' ').replace(/ -$/, '');
 
-/** Undefined when it is no copy. */
+/** Undefined if the object is not mirrored. */
 export function readOrigin(view: Records, at: string): Origin | undefined {
   const record = view.get(originKey(at));
   if (record === undefined || record.modRevision < (view.get(at)?.createRevision ?? 0))
@@ -48,11 +49,11 @@ export function readOrigin(view: Records, at: string): Origin | undefined {
   };
 }
 
-/** The home's modRevision of the object that this is a copy of; undefined when it is no copy. */
+/** The home zone's modRevision of a mirrored object; undefined if the object is not mirrored. */
 export const originOf = (view: Records, at: string): number | undefined =>
   readOrigin(view, at)?.revision;
 
-/** Whether another zone runs this object, which runs once: controllers here leave it alone. */
+/** Whether another zone runs this run-once workload, in which case controllers here leave it alone. */
 export function runsElsewhere(view: Records, key: ObjectKey): boolean {
   if (partOf(key.kind) !== 'home') return false;
   const origin = readOrigin(view, storeKey(key));

@@ -1,4 +1,4 @@
-// Which objects of a shared namespace are written at its home and followed by the other zones.
+// Which kinds of a shared namespace are written in its home zone and mirrored by the other zones.
 
 import type { PersistentVolumeClaim, Secret } from 'kubernetes-types/core/v1.d.ts';
 import { isCustom } from '../../kinds/kinds.ts';
@@ -8,11 +8,11 @@ import { API_SERVICE } from '../routing/cluster-addresses.ts';
 import { isEnding } from '../finalizers.ts';
 
 export type Part =
-  /** Written at the home. Every zone acts on it, and its status there is the zone's own. */
+  /** Written in the home zone. Every zone acts on the object and maintains its own status. */
   | 'everywhere'
-  /** Written at the home, and only the home acts on it. The others show it with the home's status. */
+  /** Written in the home zone, which alone acts on the object. Other zones show it with the home zone's status. */
   | 'home'
-  /** Each zone has its own. */
+  /** Not mirrored: each zone has its own objects. */
   | 'own';
 
 export const PARTS: Readonly<Record<KindName, Part>> = {
@@ -43,14 +43,14 @@ export const PARTS: Readonly<Record<KindName, Part>> = {
   HorizontalPodAutoscaler: 'home',
   Placement: 'home',
 
-  // What runs, and what reports on it.
+  // Running things, and the objects that report on them.
   Pod: 'own',
   Endpoints: 'own',
   EndpointSlice: 'own',
   Event: 'own',
   Lease: 'own',
   ControllerRevision: 'own',
-  // Machines, and what all namespaces of a zone use.
+  // Machines, and the objects that all namespaces of a zone use.
   CustomResourceDefinition: 'own',
   StorageVersionMigration: 'own',
   Node: 'own',
@@ -86,10 +86,10 @@ export const PARTS: Readonly<Record<KindName, Part>> = {
   ValidatingAdmissionPolicyBinding: 'own',
 };
 
-/** Definitions belong to each zone, and so do the objects of their kinds. */
+/** CustomResourceDefinitions are local to each zone, and so are custom resources. */
 export const partOf = (kind: KindId): Part => (isCustom(kind) ? 'own' : PARTS[kind]);
 
-/** What a home has started goes on there when another zone becomes the home. */
+/** Run-once kinds: a workload that a home zone has started stays there when another zone becomes the home zone. */
 export const RUNS_ONCE: ReadonlySet<KindId> = new Set([
   'ReplicaSet',
   'ReplicationController',
@@ -98,20 +98,20 @@ export const RUNS_ONCE: ReadonlySet<KindId> = new Set([
   'CronJob',
 ]);
 
-/** In the order of the table: what pods need is written before them. */
+/** In the order of the table, so that the dependencies of pods are written first. */
 export const followedKinds: readonly KindName[] = (Object.keys(PARTS) as KindName[]).filter(
   (kind) => PARTS[kind] !== 'own',
 );
 
-/** The namespace that an object belongs to, or is. */
+/** The object's namespace, or its name if it is a Namespace. */
 export const namespaceOf = ({ kind, namespace, name }: ObjectKey): string =>
   kind === 'Namespace' ? name : namespace;
 
-/** Each zone makes it for itself in every namespace. Copies take its place. */
+/** Whether each zone creates this object itself in every namespace. A mirrored object replaces it. */
 export const isMadeEverywhere = ({ kind, name }: ObjectKey): boolean =>
   kind === 'Namespace' || (kind === 'ServiceAccount' && name === 'default');
 
-/** Whether other zones follow this object. One that is being deleted counts as gone. */
+/** Whether other zones mirror this object. An object that is being deleted counts as gone. */
 export function isAuthored(kind: KindId, object: KubernetesObject): boolean {
   if (partOf(kind) === 'own' || controllerOf(object) !== undefined || isEnding(object))
     return false;
@@ -119,7 +119,7 @@ export function isAuthored(kind: KindId, object: KubernetesObject): boolean {
     case 'ConfigMap':
       return object.metadata?.name !== 'kube-root-ca.crt';
     case 'Secret':
-      // Only the zone that signed it accepts it.
+      // A ServiceAccount token is accepted only by the zone that signed it.
       return (object as Secret).type !== 'kubernetes.io/service-account-token';
     case 'Service':
       return !isOfApi(object);
@@ -134,7 +134,7 @@ export function isAuthored(kind: KindId, object: KubernetesObject): boolean {
 const isOfApi = ({ metadata }: KubernetesObject): boolean =>
   metadata?.name === API_SERVICE.name && metadata.namespace === API_SERVICE.namespace;
 
-/** Controllers make claims for the pods of StatefulSets, and leave no trace of who manages the fields. */
+/** Whether a client wrote the claim. The claims that controllers create for StatefulSet pods have no managed fields. */
 const isSaidBySomebody = ({ metadata }: PersistentVolumeClaim): boolean =>
   (metadata?.managedFields ?? []).some(
     ({ fieldsV1 }) => fieldsV1 !== undefined && 'f:spec' in fieldsV1,

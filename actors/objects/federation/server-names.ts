@@ -1,9 +1,9 @@
-// The name of a zone's API in TLS: any peer of any zone that is asked for it leads there.
+// The TLS server name (SNI) of a zone's API. Every peer of every zone routes that name to the zone.
 
 const SUFFIX = '.zone.skein.internal';
 
 export const serverNameOf = (zone: string): string => `${zone}${SUFFIX}`;
 
-/** Undefined for a name that is no zone's. */
+/** Undefined if the server name does not name a zone. */
 export const zoneNamed = (serverName: string): string | undefined =>
   serverName.endsWith(SUFFIX) ? serverName.slice(0, -SUFFIX.length) : undefined;

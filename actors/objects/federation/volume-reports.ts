@@ -27,17 +27,20 @@ const CLAIM_RECORD = /^(?:counts\/[^/]+\/([^/]+)\/claims|shares\/([^/]+))\//;
 export const reportsPrefix = (zone: string, namespace: string): string =>
   `${countsPrefix(zone)}${namespace}/claims/`;
 
-/** The claim of a generic ephemeral volume ends with its pod, so it ties no workload to a zone. */
+/** The claim of a generic ephemeral volume ends with its pod, so it pins no workload to a zone. */
 export const isEphemeral = (claim: Claim): boolean => controllerOf(claim)?.kind === 'Pod';
 
 /** A volume that is being provisioned counts, too. */
 export const hasVolume = ({ spec, metadata }: Claim): boolean =>
   (spec?.volumeName ?? '') !== '' || metadata?.annotations?.[SELECTED_NODE] !== undefined;
 
-/** Tells a claim from an earlier one of its name. The uid does not: a zone that has adopted a claim keeps its own. */
+/**
+ * Distinguishes a claim from an earlier one of the same name. The uid cannot: a zone that has adopted a claim keeps its
+ * own uid.
+ */
 export const creationOf = ({ metadata }: Claim): string => metadata?.creationTimestamp ?? '';
 
-/** The zones of which this one has counts, including zones that were removed from the charter. */
+/** The zones from which this zone has counts, including zones that were removed from the charter. */
 function reportingZones(records: Records): readonly string[] {
   const zones: string[] = [];
   const end = prefixEnd(ALL_COUNTS_PREFIX);

@@ -1,4 +1,4 @@
-// What a zone's log holds of its part in shared workloads. Rooms meet here: one writes, others read.
+// The records about shared workloads in a zone's store. Each has one writer, and readers in several features.
 //
 //   shares      how many copies each zone runs, and who stands in for whom     the home decides, the others follow
 //   counts      how many run in another zone, as it told                       following writes them
@@ -20,7 +20,7 @@ export interface SharedName {
 const place = ({ namespace, resource, name }: SharedName): string =>
   `${namespace}/${resource}/${name}`;
 
-/** What a key of shares or counts is about; undefined for other keys. */
+/** The workload or Service that a distribution or counts key refers to; undefined for other keys. */
 export function sharedNameOf(key: string): SharedName | undefined {
   const path = key.startsWith(sharesPrefix)
     ? key.slice(sharesPrefix.length)
@@ -35,11 +35,11 @@ export function sharedNameOf(key: string): SharedName | undefined {
 export interface Shares {
   /** The generation of the workload for which this was decided. */
   readonly generation: number;
-  /** Copies by zone, for all zones that the namespace has, so also those without any. */
+  /** Replicas by zone, for every zone that has the namespace, including zones with none. */
   readonly copies: Readonly<Record<string, number>>;
-  /** For each zone: who runs how many of its copies while it is silent. */
+  /** The failover targets: for each zone, which zones run how many of its replicas while it is unreachable. */
   readonly standIns: Readonly<Record<string, Readonly<Record<string, number>>>>;
-  /** What one more copy cost for an hour in each zone; absent where nobody has set a price. */
+  /** The hourly price of one more replica in each zone; absent if no price is set. */
   readonly prices?: Readonly<Record<string, number>>;
   /**
    * The creation times of the claims that pin the workload, by name. `copies` then lists only the zones with their volumes, so
@@ -51,15 +51,15 @@ export interface Shares {
 export const sharesPrefix = `${zonesPrefix}shares/`;
 export const sharesKey = (name: SharedName): string => `${sharesPrefix}${place(name)}`;
 
-/** How many copies run in a zone, or how many pods there serve. */
+/** How many replicas run in a zone, or how many pods serve a Service there. */
 export interface Counts {
-  /** The generation that its controller has seen. */
+  /** The generation that the zone's controller has observed. */
   readonly generation: number;
   readonly replicas: number;
   readonly updated: number;
   readonly ready: number;
   readonly available: number;
-  /** How many it has to run, as it knows. The others go when their replacements are there. */
+  /** How many replicas the zone believes it should run. Surplus replicas are removed once their replacements exist. */
   readonly wanted?: number;
 }
 
@@ -68,21 +68,23 @@ export const countsPrefix = (zone: string): string => `${ALL_COUNTS_PREFIX}${zon
 export const countsKey = (zone: string, name: SharedName): string =>
   `${countsPrefix(zone)}${place(name)}`;
 
-/** Absent for a zone that takes full part, and fell silent on no day lately. */
+/** A zone's failover state. Absent for a zone that runs all its replicas and has not been unreachable lately. */
 export interface Standing {
   readonly state: 'silent' | 'returning';
-  /** Milliseconds since the Unix epoch, by the clock of whoever wrote it. */
+  /** Milliseconds since the Unix epoch, by the writer's clock. */
   readonly sinceMs: number;
-  /** Which part of its copies others still run for it: 1 while it is silent, then less and less, at last 0. */
+  /**
+   * The fraction of the zone's replicas that other zones still run: 1 while it is unreachable, then decreasing to 0.
+   */
   readonly covered: number;
-  /** When others began to run its copies lately: each time makes its return slower. */
+  /** The times of the zone's recent failovers. Each one delays its failback further. */
   readonly fellMs: readonly number[];
-  /** While its copies are started here in waves. Absent when all of them may run. */
+  /** Set during a staged failover to this zone. Absent when all replicas may run. */
   readonly wave?: Wave;
 }
 
 export interface Wave {
-  /** Workloads up to this place in the covering order may run. */
+  /** Workloads up to this position in the failover order may run. */
   readonly upTo: string;
   readonly sinceMs: number;
 }
@@ -103,7 +105,7 @@ export const countsOf = (view: Records, zone: string, name: SharedName): Counts 
 export const standingOf = (view: Records, zone: string): Standing | undefined =>
   read(view, standingKey(zone)) as Standing | undefined;
 
-/** The zones that do not take full part now. */
+/** The zones that currently have a failover state. */
 export function standingsOf(view: Pick<StoreView, 'range'>): ReadonlyMap<string, Standing> {
   const { kvs } = view.range(standingsPrefix, prefixEnd(standingsPrefix));
   const standings = kvs.map(
@@ -112,7 +114,7 @@ export function standingsOf(view: Pick<StoreView, 'range'>): ReadonlyMap<string,
   return new Map(standings.filter(([, { covered }]) => covered > 0));
 }
 
-/** Keeps the record of what runs or serves in this zone; without counts there is none. */
+/** Updates the record of what runs or serves in this zone. Without counts, there is no record. */
 export function keepOwnCounts(
   view: Records,
   name: SharedName,

@@ -1,30 +1,30 @@
-// The port to what a container engine's images consist of: blobs, each named by the hash of its bytes.
+// The port to a container engine's content store: the blobs of its images, each named by its digest.
 
 import type { Result } from '../../../runtime/index.ts';
 
-/** Bytes from some offset on; whoever stops to read ends the transfer. */
+/** A blob's bytes from some offset on. The transfer ends when the reader stops. */
 export interface OpenBlob {
-  /** Of the whole blob. */
+  /** The size of the whole blob. */
   readonly sizeBytes: number;
   readonly bytes: AsyncIterable<Uint8Array>;
 }
 
-/** For those that have all bytes at once. */
+/** Yields a single chunk, for sources that have all bytes at once. */
 export async function* onePiece(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
   yield bytes;
 }
 
-/** All answer `unsupported` where the engine shows nothing of it, as CRI-O does. */
+/** Every method fails with `unsupported` if the engine does not expose its content, as with CRI-O. */
 export interface EngineContent {
   /** Errors: not-found. */
   readonly open: (digest: string, offset: number) => Promise<Result<OpenBlob>>;
-  /** Gives the image that came as `from` these names instead. Resolves when the engine finds it by them. */
+  /** Renames the image that was pulled as `from`. Resolves once the engine finds it under the new names. */
   readonly rename: (from: string, names: readonly string[]) => Promise<Result<void>>;
-  /** Drops what has arrived of a blob. Otherwise the engine goes on with it, even if it is damaged. */
+  /** Discards a partly downloaded blob. Otherwise the engine resumes the download, even if the data is corrupt. */
   readonly forget: (digest: string) => Promise<void>;
 }
 
 const DIGEST = /^sha256:[0-9a-f]{64}$/;
 
-/** Whether this names a blob by the one hash that all registries use. */
+/** Whether the text is a digest in the one hash algorithm that all registries use. */
 export const isDigest = (text: string): boolean => DIGEST.test(text);

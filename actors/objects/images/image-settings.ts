@@ -1,22 +1,22 @@
-// The settings of a zone for images: mirrors, and what happens while a registry is away. Pure.
+// A zone's image settings: registry mirrors, and what happens while a registry is unreachable. Pure.
 
 import { z } from 'zod';
 import type { StoreView } from '../../../consensus/index.ts';
 import type { RecordRule } from '../store/proposed-writes.ts';
 
 export const imageSettingsKey = '/skein/images/settings';
-/** The resource of the API through which users change them. */
+/** The API resource through which users change the settings. */
 export const IMAGE_SETTINGS = 'imagesettings';
 
 const REGISTRIES_LIMIT = 64;
 const MIRRORS_LIMIT = 8;
 
 export interface ImageSettings {
-  /** URLs of servers that are asked before a registry, by its name. */
+  /** The URLs of the mirrors to try before a registry, by registry name. */
   readonly mirrors: Readonly<Record<string, readonly string[]>>;
-  /** The Secret, as NAMESPACE/NAME, for pods that show no credentials of their own. */
+  /** The default pull secret, as NAMESPACE/NAME, for pods without credentials of their own. */
   readonly credentials?: string | undefined;
-  /** What a pod gets that wants the newest image while its registry is away: the one that is known, or none. */
+  /** What a pod that wants the newest image gets while its registry is unreachable: the last known image, or none. */
   readonly whenAway: 'known' | 'none';
 }
 
@@ -34,7 +34,7 @@ const mirror = z
 
 const REGISTRY = /^([a-zA-Z0-9.-]+|\[[0-9a-fA-F:]+\])(:\d+)?$/;
 
-/** What users send: only what they want to change. A registry without mirrors is forgotten. */
+/** What users send: only the fields to change. A registry without mirrors is removed. */
 export const imageSettingsChange = z.strictObject({
   mirrors: z
     .record(z.string(), z.array(mirror).max(MIRRORS_LIMIT))
@@ -51,7 +51,7 @@ export const imageSettingsChange = z.strictObject({
   whenAway: z.enum(['known', 'none']).optional(),
 });
 
-/** Throws nothing; a text is the reason for a refusal. */
+/** Never throws; a returned string is the reason for a refusal. */
 export function changedSettings(
   old: ImageSettings,
   change: z.infer<typeof imageSettingsChange>,
@@ -69,7 +69,7 @@ export function changedSettings(
   };
 }
 
-/** Only users who may change them do. */
+/** Only authorised users may change the settings. */
 export const imageSettingsRule: RecordRule = {
   prefix: imageSettingsKey,
   refuse: (_record, { behalf }) =>

@@ -19,7 +19,7 @@ export interface HeldImage {
 
 /** An image that was pulled just now. */
 export interface PulledImage extends HeldImage {
-  /** What users should know of it, such as that it may be old. */
+  /** A warning for users, such as that the image may be outdated. */
   readonly warning?: string;
 }
 
@@ -27,9 +27,9 @@ export interface PulledImage extends HeldImage {
 export interface RegistryCredentials {
   readonly username: string;
   readonly password: string;
-  /** The Secret that has them, and its revision: what may be remembered of them. */
+  /** The Secret that holds the credentials, with its revision: the only part of them that may be stored. */
   readonly source?: string;
-  /** The only server that may see them, as a URL; absent for the image's registry. */
+  /** The URL of the only server that may see the credentials; absent for the image's registry. */
   readonly server?: string;
 }
 
@@ -38,8 +38,8 @@ export interface ImageStore {
   readonly find: (image: string) => Promise<Result<HeldImage | undefined>>;
   /**
    * Resolves once the image is here. Concurrent pulls of the same image are shared. Errors: not-found, unauthorized,
-   * invalid (a malformed reference), unavailable (registry or disk). `mustBeNew` says that the pod wants what the name
-   * means now, although it may have the image.
+   * invalid (a malformed reference), unavailable (registry or disk). `mustBeNew` means that the tag must be resolved
+   * again, even if the image is present.
    */
   readonly pull: (
     image: string,
@@ -53,6 +53,6 @@ export interface ImageStore {
   readonly usage: () => Promise<Result<{ readonly path: string; readonly usedBytes: number }>>;
   /** Whether this machine's configuration selects another server or credentials for a registry, or may do so. */
   readonly overridesRegistry?: (registry: string) => Promise<boolean>;
-  /** What the images consist of; absent where nobody can read that. */
+  /** The images' blobs; absent if the engine does not expose them. */
   readonly content?: EngineContent;
 }

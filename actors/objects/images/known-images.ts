@@ -1,4 +1,4 @@
-// What the zone remembers of images: which digest a name had when its registry answered last, and to whom it gave it.
+// The zone's record of known images: the digest to which a registry last resolved each name, and for which credentials.
 //
 // Only names that pods use come here, once for each change, and the oldest make room for new ones.
 
@@ -12,14 +12,14 @@ import { isDigest } from './engine-content.ts';
 
 const PREFIX = '/skein/images/names/';
 const NAMES_LIMIT = 2_048;
-/** Each namespace has its own copy of a pull secret, and would push out that of another for ever. */
+/** Each namespace has its own copy of a pull secret, so with a low limit they would evict each other forever. */
 const SOURCES_LIMIT = 64;
 /** Stands for all pods, with or without a pull secret. */
 const EVERYBODY = '';
 
 const schema = z.object({
   digest: z.string().refine(isDigest),
-  /** The Secrets, each at its revision, with which the registry gave it; an empty text where it asked for none. */
+  /** The pull secrets, each with its revision, that the registry accepted; an empty string if it required none. */
   openTo: z.array(z.string().max(128)).max(SOURCES_LIMIT),
 });
 export type KnownImage = Readonly<z.infer<typeof schema>>;
@@ -39,11 +39,11 @@ export function knownImage(records: Pick<StoreView, 'get'>, image: string): Know
   return kv === undefined ? undefined : read(kv.value);
 }
 
-/** `source` is the Secret whose credentials a pod shows; undefined without one. */
+/** `source` is the pod's pull secret; undefined if it has none. */
 export const isOpenTo = ({ openTo }: KnownImage, source: string | undefined): boolean =>
   openTo.includes(EVERYBODY) || (source !== undefined && openTo.includes(source));
 
-/** Undefined when nothing of it is new. */
+/** Undefined if the record would not change. */
 export function rememberImage(
   records: Pick<StoreView, 'get' | 'range' | 'count'>,
   image: string,
@@ -75,7 +75,7 @@ function oldestOf(records: Pick<StoreView, 'range'>): string | undefined {
   return kvs.toSorted((a, b) => a.modRevision - b.modRevision)[0]?.key;
 }
 
-/** A node says what names mean that its own pods use, and takes away only what makes room. */
+/** A node may record only the names that its own pods use, and may delete records only to make room. */
 export const knownImagesRule = (records: Pick<StoreView, 'range' | 'count'>): RecordRule => ({
   prefix: PREFIX,
   refuse: ({ key, value }, { behalf, node, view }) => {

@@ -1,4 +1,4 @@
-// Images that people brought as a file: which blobs they consist of. They belong to the zone until somebody takes them away.
+// Images that users loaded from a file, and the blobs they consist of. The zone retains them until a user removes them.
 
 import { z } from 'zod';
 import { prefixEnd } from '../../../consensus/index.ts';
@@ -8,7 +8,7 @@ import type { RecordRule } from '../store/proposed-writes.ts';
 import { isDigest } from './engine-content.ts';
 
 export const LOADED_PREFIX = '/skein/images/loaded/';
-/** The resource of the API through which users bring them. */
+/** The API resource through which users load images. */
 export const LOADED_IMAGES = 'loadedimages';
 export const LOADED_IMAGES_LIMIT = 1_024;
 /** Several platforms of an image with many layers. */
@@ -24,7 +24,7 @@ const schema = z.object({
 });
 
 export interface LoadedImage extends Readonly<z.infer<typeof schema>> {
-  /** In full, with its registry. */
+  /** The fully qualified name, with its registry. */
   readonly name: string;
 }
 
@@ -36,7 +36,7 @@ export const loadedImages = (records: Pick<StoreView, 'range'>): readonly Loaded
     name: key.slice(LOADED_PREFIX.length),
   }));
 
-/** By its name, or by its digest under any tag. */
+/** Finds a loaded image by name, or by digest under any tag. */
 export function loadedImage(
   records: Pick<StoreView, 'get' | 'range'>,
   image: string,
@@ -52,7 +52,7 @@ export function loadedImage(
   });
 }
 
-/** Only users who may bring images do, and take them away. */
+/** Only authorised users may load and remove images. */
 export const loadedImagesRule: RecordRule = {
   prefix: LOADED_PREFIX,
   refuse: ({ value }, { behalf }) => {

@@ -1,4 +1,4 @@
-// Reads the credentials for registries that Secrets hold. Pure.
+// Reads registry credentials from image pull secrets. Pure.
 
 import type { Secret } from 'kubernetes-types/core/v1.d.ts';
 import { parseImageReference } from '../../kinds/values/image-reference.ts';
@@ -10,7 +10,7 @@ interface Entry {
   readonly credentials: RegistryCredentials;
 }
 
-/** Those for an image, the most specific first, without duplicates. */
+/** The credentials for an image, the most specific first, without duplicates. */
 export function credentialsIn(
   secrets: readonly Readonly<Secret>[],
   image: string,

@@ -1,22 +1,22 @@
-// The certificate authority that an IngressClass names in its annotations, and what is wrong with them. Pure.
+// Reads and validates the ACME certificate authority that an IngressClass names in its annotations. Pure.
 
 import type { Stored } from '../../kinds/kinds.ts';
 
-/** Without a server, or without consent to its terms, nothing is asked for. */
+/** No certificate is requested without a server, or without consent to its terms. */
 const SERVER = 'acme.skein.dev/server';
 const TERMS = 'acme.skein.dev/terms';
 const EMAIL = 'acme.skein.dev/email';
 const AGREED = 'agreed';
 
-/** Short names for what most people want. */
+/** Short names for common ACME servers. */
 const KNOWN_SERVERS: Readonly<Record<string, string>> = {
   letsencrypt: 'https://acme-v02.api.letsencrypt.org/directory',
   'letsencrypt-staging': 'https://acme-staging-v02.api.letsencrypt.org/directory',
 };
 
-/** Who signs, and whom it may write to. */
+/** The ACME server, and the contact address for it. */
 export interface AcmeAuthority {
-  /** The URL of its directory. */
+  /** The URL of the ACME directory. */
   readonly server: string;
   readonly email: string | undefined;
 }
@@ -24,7 +24,7 @@ export interface AcmeAuthority {
 const given = ({ metadata }: Stored<'IngressClass'>, name: string): string =>
   metadata?.annotations?.[name]?.trim() ?? '';
 
-/** Undefined where nobody is to be asked, or nobody can be. */
+/** Undefined if the class names no authority, or an unusable one. */
 export function authorityOf(ingressClass: Stored<'IngressClass'>): AcmeAuthority | undefined {
   const server = given(ingressClass, SERVER);
   if (server === '' || authorityProblem(ingressClass) !== undefined) return undefined;
@@ -32,7 +32,7 @@ export function authorityOf(ingressClass: Stored<'IngressClass'>): AcmeAuthority
   return { server: KNOWN_SERVERS[server] ?? server, email: email === '' ? undefined : email };
 }
 
-/** Why an authority that the class names is not asked, as a sentence that says what to do. */
+/** Why the authority that the class names is not used, as a message that says what to do. */
 export function authorityProblem(ingressClass: Stored<'IngressClass'>): string | undefined {
   const [server, terms] = [given(ingressClass, SERVER), given(ingressClass, TERMS)];
   const name = `IngressClass ${ingressClass.metadata?.name}`;

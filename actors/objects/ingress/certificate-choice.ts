@@ -1,4 +1,4 @@
-// Chooses the one certificate that each host is shown at each port. Pure.
+// Chooses the one certificate that is served for each host and port. Pure.
 
 import type { Claim, Claims } from './claims.ts';
 import type { HostOwners } from './host-owners.ts';
@@ -43,7 +43,7 @@ export function chooseCertificates(
     const message = `${place.host || 'any host'} keeps the certificate of ${ownerName(first.owner)}, which claimed it first`;
     problems.push({ owner, reason: 'CertificateTaken', message });
   }
-  // A host that is shown the default certificate keeps it when another namespace brings one for a wildcard.
+  // A host that is served with the default certificate keeps it when another namespace adds a wildcard certificate.
   for (const place of served) {
     const at = (host: string): Choice | undefined => chosen.get(placeKey({ ...place, host }));
     const [wildcard, standard] = [at(wildcardOf(place.host)), at('')];

@@ -1,4 +1,4 @@
-// Certificates that hosts are served with, from Secrets. Pure.
+// Reads the TLS certificates of hosts from Secrets. Pure.
 
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import type { Secret } from 'kubernetes-types/core/v1.d.ts';
@@ -7,10 +7,13 @@ const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
 
 type Read = { readonly pem: string } | { readonly problem: string };
 
-/** Objects in the store never change: there are new ones instead. */
+/** Stored objects are immutable, so results can be cached by identity. */
 const known = new WeakMap<object, Read>();
 
-/** The chain and key of a Secret of type `kubernetes.io/tls`, or what is wrong with it. Each is read once. */
+/**
+ * The chain and key of a Secret of type `kubernetes.io/tls`, or the reason why it is invalid. Each Secret is parsed
+ * once.
+ */
 export function pemOf(secret: Readonly<Pick<Secret, 'data'>>): Read {
   const found = known.get(secret) ?? read(secret);
   known.set(secret, found);
@@ -31,7 +34,8 @@ function read({ data = {} }: Readonly<Pick<Secret, 'data'>>): Read {
     if (!found[0]!.checkPrivateKey(own)) {
       return { problem: 'has a key that does not belong to its certificate' };
     }
-    // Written anew: PEM may have any text around it, and the proxy takes what follows an empty line as commands.
+    // Encode it again: PEM may be surrounded by any text, and the proxy treats whatever follows an empty line as
+    // commands.
     return { pem: [...found, own.export({ type: 'pkcs8', format: 'pem' })].join('') };
   } catch {
     return { problem: 'has a certificate or a key that is not PEM' };

@@ -13,7 +13,7 @@ export interface HostRefusal {
 }
 
 export interface HostOwners {
-  /** All claims are made before the first question is asked. */
+  /** All claims must be made before the first query. */
   readonly claim: (namespace: string, place: HostPlace) => void;
   /** Infinity if the namespace has not claimed the host. */
   readonly ticketOf: (namespace: string, place: HostPlace) => number;

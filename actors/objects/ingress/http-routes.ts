@@ -2,7 +2,7 @@
 
 import type { RouteSettings } from './route-settings.ts';
 
-/** How a path is compared: as a whole, by its first elements, or by a regular expression from its start on. */
+/** How a path is matched: exactly, by prefix of whole segments, or by a regular expression anchored at its start. */
 export interface PathMatch {
   readonly type: 'exact' | 'prefix' | 'regex';
   /** A prefix has no slash at its end, unless it is `/`. */
@@ -17,7 +17,7 @@ export interface HttpBackend {
   readonly weight: number;
 }
 
-/** The object that somebody wrote. */
+/** The user's object from which a route is derived. */
 export interface RouteOwner {
   readonly kind: 'Ingress' | 'Gateway' | 'HTTPRoute' | 'GRPCRoute' | 'TLSRoute' | 'TCPRoute';
   readonly namespace: string;
@@ -29,11 +29,11 @@ export const ownerKey = ({ kind, namespace, name }: RouteOwner): string =>
 export const ownerName = ({ kind, namespace, name }: RouteOwner): string =>
   `${kind} ${namespace}/${name}`;
 
-/** What a request must have beside its path. */
+/** A condition that a request must meet besides its path. */
 export interface RequestCondition {
-  /** `share` is chance: some of the requests, such as `3/10`. */
+  /** `share` matches a random fraction of requests, such as `3/10`. */
   readonly type: 'method' | 'header' | 'query' | 'share';
-  /** Of the header or the parameter; otherwise empty. */
+  /** The name of the header or query parameter; otherwise empty. */
   readonly name: string;
   readonly value: string;
   readonly isPattern: boolean;
@@ -43,7 +43,7 @@ export interface HttpRoute {
   readonly owner: RouteOwner;
   /** The namespace of the Gateway that the route is attached to. */
   readonly gatewayNamespace?: string;
-  /** That of its door. */
+  /** The port that the proxy listens on. */
   readonly port: number;
   /**
    * `a.example.com`; `*.example.com` for any one label, `**.example.com` for one or more; empty for every host that has
@@ -57,13 +57,16 @@ export interface HttpRoute {
   readonly settings: RouteSettings;
 }
 
-/** Connections that go to Services as they are. */
+/** A route that forwards connections to Services without parsing HTTP. */
 export interface StreamRoute {
   readonly owner: RouteOwner;
   readonly port: number;
-  /** Which clients ask for in TLS, as for HTTP. */
+  /** The TLS server name (SNI), in the same format as for HTTP routes. */
   readonly host: string;
-  /** `passed` TLS ends at the pod, `opened` TLS ends here, and without TLS all connections of the port are meant. */
+  /**
+   * `passed` is TLS passthrough to the pod, `opened` terminates TLS at the proxy, and `plain` takes all connections to
+   * the port, without TLS.
+   */
   readonly type: 'passed' | 'opened' | 'plain';
   readonly backends: readonly HttpBackend[];
 }
@@ -73,21 +76,21 @@ export interface Certificate {
   readonly owner: RouteOwner;
   /** NAMESPACE/NAME of its Secret. */
   readonly secret: string;
-  /** Where machines listen for those whom it is shown to. */
+  /** The listening port on which the certificate is served. */
   readonly port: number;
-  /** The hosts that it is shown to; `*.example.com` for any one label. */
+  /** The hosts for which the certificate is served; `*.example.com` matches any one label. */
   readonly hosts: readonly string[];
   /** The chain, then the key. */
   readonly pem: string;
 }
 
-/** A port that is listened on. */
+/** A port on which the proxy listens. */
 export interface Door {
-  /** Where machines listen. */
+  /** The port on the machines. */
   readonly port: number;
   /** The port that clients know. */
   readonly shown: number;
-  /** `tls` is for streams, and for HTTPS beside them if another door says so. */
+  /** `tls` is for TLS streams. The port also serves HTTPS if another entry for it says so. */
   readonly type: 'http' | 'https' | 'tls' | 'tcp';
 }
 
@@ -104,15 +107,15 @@ export const wildcardOf = (host: string): string => host.replace(/^[^.]+/, '*');
 /** The lookbehind keeps the cost linear in a long run of slashes. */
 export const withoutEndSlashes = (path: string): string => path.replace(/(?<!\/)\/+$/, '');
 
-/** HAProxy reads its maps in pieces of 16 kB, and would take the rest of a longer path for another entry. */
+/** HAProxy reads its maps in chunks of 16 kB, and would take the rest of a longer path for another entry. */
 export const PATH_LIMIT = 4_000;
 
 export interface HostRoutes extends HostPlace {
-  /** The first that matches counts. */
+  /** The first matching route wins. */
   readonly routes: readonly HttpRoute[];
 }
 
-/** Something that the owner of an object should know. */
+/** A problem to report to the owner of an object. */
 export interface RouteProblem {
   readonly owner: RouteOwner;
   /** One CamelCase word. */
@@ -128,7 +131,7 @@ export interface HttpRoutes {
   readonly doors: readonly Door[];
   /** Hosts in the order of their ports and names. A request goes to its own host, else to the wildcard, else to the empty one. */
   readonly hosts: readonly HostRoutes[];
-  /** Answers at the usual ports whatever matches no path of its host. */
+  /** The default backend: on the default ports, it gets the requests that match no path of their host. */
   readonly fallback: HttpRoute | undefined;
   readonly streams: readonly StreamRoute[];
   readonly certificates: readonly Certificate[];

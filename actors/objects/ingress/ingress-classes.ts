@@ -3,9 +3,9 @@
 import type { ObjectView } from '../objects.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 
-/** What `spec.controller` of our classes says. */
+/** The `spec.controller` of Skein's IngressClasses. */
 export const INGRESS_CONTROLLER = 'skein.dev/ingress';
-/** The class that each cluster has from its founding on. */
+/** The IngressClass that every cluster is bootstrapped with. */
 export const INGRESS_CLASS = 'skein';
 
 /** How Ingresses named their class before there was a field for it. */
@@ -13,8 +13,8 @@ const OLD_CLASS = 'kubernetes.io/ingress.class';
 const DEFAULT_MARK = 'ingressclass.kubernetes.io/is-default-class';
 
 /**
- * The class of an Ingress if it is ours. An Ingress that names no class has the one that is marked as the default, else
- * the class `skein` while that exists.
+ * The class of an Ingress, if Skein serves it. An Ingress that names no class has the default class, or else the class
+ * `skein` while that exists.
  */
 export function servedClassOf(
   { metadata, spec }: Stored<'Ingress'>,
@@ -29,8 +29,8 @@ export function servedClassOf(
 }
 
 /**
- * A new Ingress with the class that is marked as the default, unless it names one: other controllers take only those
- * that name theirs.
+ * Sets the default class on a new Ingress that names none, because other controllers serve only Ingresses that name
+ * their class.
  */
 export function withDefaultClass(
   ingress: Stored<'Ingress'>,

@@ -1,4 +1,4 @@
-// Whether a machine answers requests for Ingresses: a condition of its Node, which users and a duty read.
+// Ingress readiness: the Node condition that says whether a machine serves Ingresses. Users and a duty read it.
 
 import type { NodeCondition } from 'kubernetes-types/core/v1.d.ts';
 import type { Stored } from '../../kinds/kinds.ts';
@@ -9,13 +9,16 @@ import type { ObjectView } from '../objects.ts';
 
 export const INGRESS_CONDITION = 'IngressReady';
 
-/** There is no such condition where nothing has to be answered. */
+/** The condition is absent when there is nothing to serve. */
 export interface IngressStanding {
   readonly isReady: boolean;
   /** One CamelCase word. */
   readonly reason:
     | 'Answers'
-    /** It answers, but not all that is wanted: some ports of Gateways are taken, or the newest rules are refused. */
+    /**
+     * The machine serves only part of the configuration: some Gateway ports are taken, or the newest rules are
+     * rejected.
+     */
     | 'AnswersInPart'
     | 'ProxyMissing'
     | 'PortTaken'
@@ -35,7 +38,7 @@ export const standingCondition = ({
   message,
 });
 
-/** The addresses at which a machine answers; none where it does not, or is not ready. */
+/** The addresses at which a machine serves Ingresses; empty if it does not, or is not ready. */
 export function answersAt(node: Stored<'Node'> | undefined): readonly string[] {
   const { conditions, addresses = [] } = node?.status ?? {};
   const isAnswering = [INGRESS_CONDITION, 'Ready'].every((type) =>
@@ -48,16 +51,16 @@ export function answersAt(node: Stored<'Node'> | undefined): readonly string[] {
   return outside.length > 0 ? outside : ofType('InternalIP');
 }
 
-/** Where Ingresses are answered, sorted. */
+/** The addresses at which Ingresses are served, sorted. */
 export const answeringAddresses = (view: Pick<ObjectView, 'list'>): readonly string[] =>
   [...new Set(view.list('Node').flatMap(answersAt))].sort();
 
-/** A machine that does not answer although it should. */
+/** A machine that should serve Ingresses but does not. */
 export interface ClosedNode {
   readonly node: string;
   readonly reason: string;
   readonly message: string;
-  /** It answers at all others. */
+  /** Set if only this port is affected. */
   readonly port?: number;
 }
 
@@ -69,14 +72,14 @@ export const closedNodes = (nodes: readonly Stored<'Node'>[]): readonly ClosedNo
     return [{ node: metadata?.name ?? '', reason, message }];
   });
 
-/** The standing of a machine that answers at all ports but these, with the reason for each. */
+/** The status of a machine that serves all ports except these, with the reason for each. */
 export const standingWithout = (ports: ReadonlyMap<number, string>): IngressStanding => ({
   isReady: true,
   reason: 'AnswersInPart',
   message: [...ports].map(([port, why]) => `port ${port}: ${why}`).join('; '),
 });
 
-/** Ports that Gateways want, and machines that answer do not have. */
+/** The Gateway ports that serving machines could not open. */
 export const closedPorts = (nodes: readonly Stored<'Node'>[]): readonly ClosedNode[] =>
   nodes.flatMap(({ metadata, status }) => {
     const condition = findCondition(status?.conditions, INGRESS_CONDITION);
@@ -91,7 +94,7 @@ export const closedPorts = (nodes: readonly Stored<'Node'>[]): readonly ClosedNo
     );
   });
 
-/** So many machines are named. */
+/** The maximum number of machines to name in a message. */
 const NAMED_LIMIT = 3;
 
 export const toldOf = (closed: readonly ClosedNode[]): string =>
@@ -121,7 +124,7 @@ export function portsOfOthers(
   );
 }
 
-/** The addresses of the machines that answer on at least one of these ports, sorted. */
+/** The addresses of the machines that serve at least one of these ports, sorted. */
 export function addressesFor(
   nodes: readonly Stored<'Node'>[],
   ports: readonly number[],

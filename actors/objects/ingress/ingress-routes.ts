@@ -29,7 +29,7 @@ type View = Pick<ObjectView, 'get' | 'list'>;
 export interface ReadIngress extends Expense, HostSettings {
   /** At port 80 only. */
   readonly routes: readonly HttpRoute[];
-  /** An Ingress without rules answers for all that no other does. */
+  /** The default backend of an Ingress without rules, which gets the requests that no other Ingress matches. */
   readonly fallback: HttpRoute | undefined;
   readonly certificates: readonly Certificate[];
   readonly problems: readonly RouteProblem[];
@@ -55,7 +55,8 @@ export function readIngress(
   reportAnnotations(annotated, report);
   const rules = allRules.filter(({ host = '' }) => isAllowed(host));
   const hosts = [...new Set(rules.map(({ host = '' }) => host))];
-  // An entry without hosts is for those of the rules. The empty host stands for all that have no other certificate.
+  // A TLS entry without hosts applies to the hosts of the rules. The empty host stands for all hosts without another
+  // certificate.
   const unnamed = allRules.length === 0 ? [''] : hosts;
   const secured = tls.map(({ hosts: named = [], secretName = '' }) => ({
     secretName,
@@ -83,7 +84,7 @@ export function readIngress(
     }),
   );
   const rest = isCanary ? undefined : defaultBackend && route('', WHOLE, defaultBackend);
-  // Beside rules, the default backend answers for what their hosts have no path for.
+  // In an Ingress with rules, the default backend gets the requests to their hosts that match no path.
   const whole = new Set(
     paths.filter(({ path }) => path.type === 'prefix' && path.path === '/').map(({ host }) => host),
   );

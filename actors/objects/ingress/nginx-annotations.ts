@@ -11,24 +11,24 @@ import type {
 import { NGINX_PREFIX, unsupportedGuards } from './unsupported-restrictions.ts';
 
 export interface AnnotatedSettings {
-  /** For all routes of the Ingress. */
+  /** The settings for all routes of the Ingress. */
   readonly settings: RouteSettings;
-  /** What paths become; `$1` is the first group of the path, which is a regular expression then. */
+  /** The rewritten path. Paths are then regular expressions, and `$1` is the first capture group. */
   readonly rewriteTarget?: string;
   /** Whether paths are regular expressions. */
   readonly hasPatterns: boolean;
   /** A canary is meant to get only a part of another Ingress's requests. */
   readonly isCanary: boolean;
-  /** Sentences about annotations that have no effect, with the reason. */
+  /** Messages about annotations that have no effect, with the reason. */
   readonly idle: readonly string[];
-  /** Guards that there are not: the routes let nobody in. */
+  /** Access restrictions that are not implemented. If there are any, the routes deny all requests. */
   readonly missingGuards: readonly string[];
 }
 
 /** If an invalid value of these were ignored, more would be served than the owner intends. */
 const RESTRICTIONS =
   /-source-range$|^(permanent|temporal)-redirect$|^rewrite-target$|^limit-(rps|rpm|connections)$/;
-/** These say more about one that is read. */
+/** These annotations only qualify another annotation that is read. */
 const WITH_OTHERS = /^auth-/;
 
 const PROTOCOLS: Readonly<Record<string, BackendProtocol>> = {
@@ -47,7 +47,7 @@ const REDIRECT_CODES: readonly string[] = ['301', '302', '303', '307', '308'];
 
 const UNITS: Readonly<Record<string, number>> = { '': 1, k: 1 << 10, m: 1 << 20, g: 1 << 30 };
 
-/** What nginx answers where the Ingress says no more than that it wants this. */
+/** The CORS defaults of nginx, for an Ingress that only enables CORS. */
 const OPEN_TO_ALL = {
   origins: ['*'],
   methods: 'GET, PUT, POST, DELETE, PATCH, OPTIONS',
@@ -142,13 +142,13 @@ function parseAnnotations(annotations: Readonly<Record<string, string>>): Annota
 }
 
 interface Reader {
-  /** Undefined where it is absent, or not understood, which is said. */
+  /** Undefined if the annotation is absent or invalid. An invalid one is reported. */
   readonly text: <T>(name: string, read: (value: string) => T | undefined) => T | undefined;
   readonly flag: (name: string) => boolean | undefined;
   readonly count: (name: string) => number | undefined;
   readonly list: (name: string) => readonly string[];
   readonly path: (name: string) => string | undefined;
-  /** The names that nobody has read. */
+  /** The names of the annotations that were not read. */
   readonly left: () => readonly string[];
   /** The names that were read and have a value that is not understood. */
   readonly invalid: ReadonlySet<string>;
@@ -196,7 +196,7 @@ const itemsOf = (value: string): readonly string[] =>
 
 const isPrintable = (value: string): boolean => !/\p{Cc}/u.test(value);
 
-/** A range in its plain form, also for a single address; empty where it is neither. */
+/** The normalised CIDR for a range or a single address; empty if the text is neither. */
 function rangeOf(text: string): readonly string[] {
   const range = parseCidr(text);
   if (range !== undefined) return [formatCidr(range)];

@@ -1,4 +1,4 @@
-// What `skein doctor` is told about the proxy's configuration. Pure.
+// The report on the proxy's configuration for `skein doctor`. Pure.
 
 import type { StoreView } from '../../../consensus/index.ts';
 import type { ObjectView } from '../objects.ts';

@@ -49,7 +49,7 @@ export function formatRejections(
 export const rejectionText = (node: Stored<'Node'> | undefined): string =>
   findCondition(node?.status?.conditions, INGRESS_CONDITION)?.message?.split(HEADING)[1] ?? '';
 
-/** What the Nodes that answer have listed, each once. */
+/** The rejections that the serving Nodes have listed, without duplicates. */
 export function readRejections(view: Pick<ObjectView, 'list'>): readonly RouteProblem[] {
   const nodes = view.list('Node').filter((node) => answersAt(node).length > 0);
   return [...new Set(nodes.flatMap((node) => rejectionText(node).split(' ')))].flatMap((item) => {

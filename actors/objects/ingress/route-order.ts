@@ -18,15 +18,15 @@ interface Contender {
   readonly route: HttpRoute;
   readonly index: number;
   readonly claim: Claim;
-  /** The namespace that answers for the host: that of the Ingress, or of the route's Gateway. */
+  /** The namespace that is responsible for the host: that of the Ingress, or of the route's Gateway. */
   readonly party: string;
   readonly hostTicket: number;
-  /** It was added to a host of another namespace. */
+  /** The route was added to a host that another namespace owns. */
   readonly isGuest: boolean;
   readonly length: number;
 }
 
-/** Ingresses have one route at each usual port, and both have the same claim. */
+/** An Ingress has one route on each default port, and both routes share a claim. */
 export const pathClaim = (claims: Claims, route: HttpRoute): Claim =>
   claims.declare(
     route.owner.namespace,
@@ -110,7 +110,9 @@ function winnersOf(contenders: readonly Contender[], problems: RouteProblem[]): 
     .filter(isWinner);
 }
 
-/** A guest's regular expression counts only with the text that every match begins with, so `/.*` does not go before `/`. */
+/**
+ * On another namespace's host, a regular expression counts only with its literal prefix, so `/.*` does not precede `/`.
+ */
 function literalLength({ type, path }: PathMatch): number {
   if (type !== 'regex') return path.length;
   const literal = /^[\w/~%-]*/.exec(path)![0];

@@ -1,17 +1,17 @@
-// What a route does to requests and answers, beside leading them to a Service.
+// Route settings: how a route changes requests and responses, besides routing them to a Service.
 
 /** How the path of a request is changed, or that of a redirect. */
 export type PathChange =
   | { readonly type: 'whole'; readonly to: string }
-  /** `/a` to `/b` makes `/b/c` of `/a/c`. */
+  /** Replacing `/a` with `/b` turns `/a/c` into `/b/c`. */
   | { readonly type: 'prefix'; readonly from: string; readonly to: string }
-  /** What matches from the start on; `$1` in `to` is its first group. */
+  /** Replaces a match that is anchored at the start; `$1` in `to` is its first capture group. */
   | { readonly type: 'pattern'; readonly pattern: string; readonly to: string };
 
-/** Parts that are not said stay as they were asked for. */
+/** Omitted parts are taken from the request. */
 export interface Redirect {
   readonly status: number;
-  /** The whole address, instead of the parts below. */
+  /** The whole URL, instead of the parts below. */
   readonly url?: string;
   readonly scheme?: string;
   readonly host?: string;
@@ -19,14 +19,14 @@ export interface Redirect {
   readonly path?: PathChange;
 }
 
-/** Which pages of other origins may read answers. */
+/** CORS: which other origins may read responses. */
 export interface CrossOrigin {
   /**
-   * `*`, or origins such as `https://example.com`; `https://*.example.com` for any one label, `https://**.example.com`
-   * for one or more. With `**` alone, each is told its own name.
+   * `*`, or origins such as `https://example.com`; `https://*.example.com` matches any one label,
+   * `https://**.example.com` one or more. With `**` alone, the request's origin is echoed.
    */
   readonly origins: readonly string[];
-  /** `*` for whatever is asked for. */
+  /** `*` allows whatever is requested. */
   readonly methods?: string;
   readonly headers?: string;
   readonly exposed?: string;
@@ -55,29 +55,29 @@ export interface ClientLimits {
 
 export interface RouteSettings {
   readonly redirect?: Redirect;
-  /** Requests for `/` are sent there. */
+  /** Requests for `/` are redirected to this path. */
   readonly home?: string;
   readonly rewrite?: PathChange;
-  /** The host that pods are told instead of the one that was asked for. */
+  /** The Host header to send to pods instead of the requested one. */
   readonly host?: string;
   readonly crossOrigin?: CrossOrigin;
-  /** The name of the cookie by which a client stays with its pod. */
+  /** The name of the session affinity cookie. */
   readonly cookie?: string;
   readonly protocol?: BackendProtocol;
   readonly bodyLimitBytes?: number;
   readonly connectSeconds?: number;
-  /** The longest silence of a pod before its answer, and within it. */
+  /** How long a pod may send nothing, before or during its response. */
   readonly answerSeconds?: number;
-  /** Ranges of addresses; if there are any, others are refused. */
+  /** Allowed source CIDRs. If there are any, all other sources are refused. */
   readonly sources?: readonly string[];
   readonly refusedSources?: readonly string[];
-  /** Requests without TLS are sent to the same address with it. */
+  /** Plain HTTP requests are redirected to HTTPS. */
   readonly isTlsOnly?: boolean;
   /** The same for a route that serves many hosts, but only for the `tlsHosts` of the table. */
   readonly isTlsByHost?: boolean;
   readonly clientLimits?: ClientLimits;
   readonly requestHeaders?: readonly HeaderChange[];
   readonly responseHeaders?: readonly HeaderChange[];
-  /** The status of every answer; no Service is asked. */
+  /** A fixed response status; no Service is contacted. */
   readonly answer?: number;
 }

@@ -1,4 +1,4 @@
-// One table of everything that is answered by HTTP: Ingresses, and the routes of Gateways. Pure.
+// The route table: combines Ingresses and Gateway routes into everything that the proxy serves. Pure.
 //
 //   objects --read--> costs --budget--> claims of hosts --expanded--> routes, streams, certificates, problems
 
@@ -146,7 +146,7 @@ function withoutForeignFallback(
   return { port, host, routes: [...routes, notFound] };
 }
 
-/** An Ingress that has a certificate for its host goes before TLSRoutes, as it does before HTTPRoutes. */
+/** An Ingress that has a certificate for its host takes precedence over TLSRoutes, as it does over HTTPRoutes. */
 function streamsBeside(
   { routes, certificates }: IngressTable,
   streams: readonly StreamRoute[],

@@ -1,4 +1,4 @@
-// Caches the table of routes for the zone's duties, and tells them whose problems have changed.
+// Caches the route table for the zone's duties, and notifies them of objects whose problems have changed.
 
 import type { Secret } from 'kubernetes-types/core/v1.d.ts';
 import type { Store, WatchEvent } from '../../../consensus/index.ts';
@@ -17,7 +17,10 @@ import type { RouteTable } from './route-table.ts';
 
 export type ClaimStore = Pick<Store, 'view' | 'watch'>;
 
-/** Calls when an object or a record has changed that the table of routes is made from. Returns a function that stops it. */
+/**
+ * Calls back when an object or record that the route table depends on has changed. Returns a function that
+ * unsubscribes.
+ */
 export function watchRouteInputs(
   store: ClaimStore,
   view: Pick<ObjectView, 'watch'>,
@@ -58,7 +61,7 @@ export interface RouteWatcher {
 }
 
 export interface RouteWatch {
-  /** Cached while somebody watches. */
+  /** Cached while there is a watcher. */
   readonly table: () => ZoneRoutes;
   /** Returns a function that stops it. */
   readonly watch: (watcher: RouteWatcher) => () => void;

@@ -1,25 +1,25 @@
-// How full the inbox of logs is. Counting takes a look at each file there, so it is done seldom, or in small steps.
+// Tracks the size of the log inbox. Measuring needs a stat of every file, so it is done rarely, or in small steps.
 
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
-/** A count is believed for so long, or until this process has added so much. */
+/** A measurement is cached for this long, or until this process has added `BELIEVED_BYTES`. */
 const BELIEVED_MS = 60_000;
 const BELIEVED_BYTES = 8 * 1024 * 1024;
-/** Nothing is refused on an older count: somebody may have emptied the inbox. */
+/** No file is refused based on an older measurement: the inbox may have been emptied since. */
 const REFUSING_MS = 1_000;
-/** Files that are looked at in one turn: a fraction of a millisecond. */
+/** The number of files to stat per turn of the event loop, which takes a fraction of a millisecond. */
 const TURN_FILES = 100;
 
 interface Count {
   readonly bytes: number;
   readonly atMs: number;
-  /** By this process, since then. */
+  /** The bytes that this process has added since the measurement. */
   addedBytes: number;
 }
 
-/** The last count of each inbox that this process hands logs to. */
+/** The last measurement of each inbox that this process hands logs to. */
 const counts = new Map<string, Count>();
 
 const sizeOf = (path: string): number => statSync(path, { throwIfNoEntry: false })?.size ?? 0;
@@ -36,7 +36,7 @@ const countNow = (inbox: string): Count =>
     readdirSync(inbox).reduce((sum, name) => sum + sizeOf(join(inbox, name)), 0),
   );
 
-/** Whether a file of this size fits. If so, it counts from now on. */
+/** Reserves space for a file of this size. Returns false if it does not fit. */
 export function takeRoom(inbox: string, limitBytes: number, size: number): boolean {
   if (limitBytes === Infinity) return true;
   const ageOf = ({ atMs }: Count): number => Date.now() - atMs;
@@ -55,7 +55,7 @@ export function takeRoom(inbox: string, limitBytes: number, size: number): boole
   return true;
 }
 
-/** The size of all files there. Leaves the event loop to others in between. */
+/** The total size of the files in the inbox. Yields to the event loop between steps. */
 export async function countInbox(inbox: string): Promise<number> {
   let bytes = 0;
   for (const [index, name] of readdirSync(inbox).entries()) {

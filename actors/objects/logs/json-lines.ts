@@ -1,4 +1,4 @@
-// Reads a stream of JSON documents, one a line.
+// Reads a stream of JSON Lines: one document per line.
 
 import { SkeinError } from '../../../runtime/index.ts';
 

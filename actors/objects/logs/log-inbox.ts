@@ -1,4 +1,4 @@
-// Where the files of a log go that it no longer needs: a directory from which the peer takes them into its archive.
+// The log inbox: the directory to which old pod log files are moved, and from which the peer archives them.
 //
 //   UID_CONTAINER_ATTEMPT.NUMBER.ENDED     ENDED is when it was last written, in milliseconds
 //   .UID_CONTAINER_ATTEMPT.lost            empty; its time says when lines of this log were lost last
@@ -11,7 +11,7 @@ import type { LetGo } from './rotated-files.ts';
 
 export interface LogInbox {
   readonly path: string;
-  /** Nobody empties the inbox while the peer is down. Files beyond this size are deleted. */
+  /** The inbox is not emptied while the peer is down. Files beyond this size are deleted. */
   readonly limitBytes: number;
 }
 
@@ -26,7 +26,7 @@ export interface LogName {
 export const logNameText = ({ podUid, name, attempt }: LogName): string =>
   `${podUid}_${name}_${attempt}`;
 
-/** Hands files of the log with this name over to the archive. Without one, they are deleted. */
+/** Hands the files of the named log over to the archive. Without an inbox, they are deleted. */
 export const letGoTo =
   (inbox: LogInbox | undefined, log: string): LetGo =>
   ({ path, number }) => {
@@ -41,7 +41,7 @@ export const letGoTo =
     rmSync(path, { force: true });
   };
 
-/** A log must go on being written whatever is wrong with the archive, so this never throws. */
+/** Never throws, because logging must continue whatever is wrong with the archive. */
 function hasMoved(path: string, size: number, inbox: LogInbox, name: string): boolean {
   const target = join(inbox.path, name);
   try {
@@ -50,13 +50,13 @@ function hasMoved(path: string, size: number, inbox: LogInbox, name: string): bo
       renameSync(path, target);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EXDEV') throw error;
-      // On another file system. Nobody takes a file with a dot in front.
+      // The inbox is on another file system. The peer ignores files whose name starts with a dot.
       const copy = join(inbox.path, `.${name}`);
       try {
         copyFileSync(path, copy);
         renameSync(copy, target);
       } catch (failure) {
-        // Half a copy would stay for ever on a disk that is full.
+        // A partial copy would stay forever on a full disk.
         rmSync(copy, { force: true });
         throw failure;
       }
@@ -70,7 +70,7 @@ function hasMoved(path: string, size: number, inbox: LogInbox, name: string): bo
 
 const LOSS = '.lost';
 
-/** Leaves a sign for the peer that lines of this log could not be kept. An empty file fits on most disks that are full. */
+/** Leaves a marker for the peer that lines of this log were lost. An empty file fits on most full disks. */
 export function noteLoss(inbox: LogInbox | undefined, log: string): void {
   if (inbox === undefined) return;
   const path = join(inbox.path, `.${log}${LOSS}`);
@@ -85,8 +85,8 @@ export function noteLoss(inbox: LogInbox | undefined, log: string): void {
 export const isLossNote = (name: string): boolean => name.startsWith('.') && name.endsWith(LOSS);
 
 /**
- * Hands over all files of a log that nobody writes any more. The newest goes first, because the numbers of the others
- * are in their names: so they stay the same if this is interrupted and done again.
+ * Hands over all files of a finished log. The newest goes first, because the other files have their numbers in their
+ * names, so the numbers stay the same if this is interrupted and repeated.
  */
 export function letGoAll(path: string, letGo: LetGo): void {
   for (const file of filesOfLog(path).toReversed()) letGo(file);

@@ -10,7 +10,7 @@ export interface FileOfLog {
   readonly number: number;
 }
 
-/** What happens to a file that its log no longer needs. */
+/** Disposes of a file that its log no longer needs. */
 export type LetGo = (file: FileOfLog) => void;
 
 const deleteFile: LetGo = ({ path }) => rmSync(path, { force: true });
@@ -28,7 +28,10 @@ export function filesOfLog(path: string): readonly FileOfLog[] {
 
 export const newestNumber = (path: string): number => filesOfLog(path).at(-1)!.number;
 
-/** Renames the newest file and lets the oldest ones go, so that `most` are left once the writer has opened the next. */
+/**
+ * Rotates the log: renames the newest file and disposes of the oldest, so that `most` remain once the writer has opened
+ * the next.
+ */
 export function moveAside(path: string, most: number, letGo: LetGo = deleteFile): void {
   // If the file is missing, it was moved before, and its writer could not open a new one.
   if (existsSync(path)) {

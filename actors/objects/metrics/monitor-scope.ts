@@ -1,11 +1,11 @@
-// PodMonitors and ServiceMonitors, where their definitions exist: in which namespaces they have pods scraped. Pure.
+// The namespaces in which a PodMonitor or ServiceMonitor selects pods to scrape, if their CRDs are installed. Pure.
 
 import type { CustomKind, KubernetesObject } from '../../kinds/kinds.ts';
 
 export const POD_MONITOR: CustomKind = 'podmonitors.monitoring.coreos.com';
 export const SERVICE_MONITOR: CustomKind = 'servicemonitors.monitoring.coreos.com';
 
-/** A definition may let anything pass here. */
+/** The installed CRD may allow any value here. */
 interface Reaching extends KubernetesObject {
   readonly spec?: {
     readonly namespaceSelector?: { readonly any?: unknown; readonly matchNames?: unknown };

@@ -1,7 +1,8 @@
-// What nodes and their containers use, as their peers measure it: a port for `kubectl top` and for autoscalers.
+// The resource usage of nodes and their containers, as their peers measure it: a port for `kubectl top` and
+// autoscalers.
 
 export interface Used {
-  /** In billionths of a processor. */
+  /** In nanocores. */
   readonly cpuNanoCores: number;
   readonly memoryBytes: number;
 }

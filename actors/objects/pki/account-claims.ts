@@ -5,7 +5,7 @@ import type { Result } from '../../../runtime/index.ts';
 /** The default issuer and audience of such tokens, as in Kubernetes. */
 export const ACCOUNT_ISSUER = 'https://kubernetes.default.svc.cluster.local';
 
-/** All peers can verify EdDSA, and all other programs ES256. */
+/** All peers can verify EdDSA, and all other programs can verify ES256. */
 export type AccountAlgorithm = 'ES256' | 'EdDSA';
 
 /**
@@ -97,7 +97,7 @@ export const openAccountKey = (point: PublicPoint, generation = 0): AccountKey =
   ...point,
 });
 
-/** Of an Ed25519 public key: 32 bytes. */
+/** The JSON Web Key of a 32-byte Ed25519 public key. */
 export const ownAccountKey = (publicKey: Uint8Array, generation = 0): AccountKey => ({
   kty: 'OKP',
   kid: keyIdOf('EdDSA', generation),
@@ -106,13 +106,15 @@ export const ownAccountKey = (publicKey: Uint8Array, generation = 0): AccountKey
   x: Buffer.from(publicKey).toString('base64url'),
 });
 
-/** Signs and verifies tokens of ServiceAccounts. Whoever reads one must still check that its objects exist. */
+/**
+ * Signs and verifies ServiceAccount tokens. After reading a token, the caller must still check that its objects exist.
+ */
 export interface AccountTokens {
   /** `proof` is the bearer token of the user who asked for it. Errors: unavailable, forbidden. */
   readonly sign: (claims: AccountClaims, proof?: string) => Promise<Result<string>>;
   /** Undefined when this cluster did not sign the token, or when it is not valid now. */
   readonly read: (token: string) => AccountClaims | undefined;
-  /** All keys that verify them. */
+  /** All verification keys. */
   readonly keys: () => readonly AccountKey[];
   /** Whether the authority that has signed the token is being replaced. Default: no. */
   readonly isAgeing?: (token: string) => boolean;

@@ -24,7 +24,7 @@ import { countName, isScoped, mayUse, usageOf } from './quota-usage.ts';
 export interface Creation {
   readonly kind: KindId;
   readonly object: KubernetesObject;
-  /** For an object that only grows: how it was. */
+  /** For an existing object that grows: its previous state. */
   readonly before?: KubernetesObject;
 }
 
@@ -54,7 +54,7 @@ export const usedOf = (view: Pick<ObjectView, 'list'>, quota: Stored<'ResourceQu
 export const amountsOf = (sums: Sums): Amounts =>
   Object.fromEntries([...sums].map(([name, amount]) => [name, formatQuantity(amount)]));
 
-/** The same as numbers. Reads all objects of the namespace. */
+/** The same totals as quantities. Reads all objects of the namespace. */
 export function sumsOf(view: Pick<ObjectView, 'list'>, quota: Stored<'ResourceQuota'>): Sums {
   const names = Object.keys(quota.spec?.hard ?? {});
   const used = new Map<string, Quantity>(names.map((name) => [name, ZERO]));

@@ -1,4 +1,5 @@
-// Marks pods that write to a volume which other machines could write to, too, but must not: they never run twice.
+// Marks single writers: pods that write to a volume which other machines can reach but must not write to at the same
+// time. Such pods never run twice.
 
 import type { Pod, Volume } from 'kubernetes-types/core/v1.d.ts';
 import type { Stored } from '../../kinds/kinds.ts';
@@ -8,11 +9,11 @@ import { isForManyNodes } from '../storage/volume-holders.ts';
 import { LOCAL_PROVISIONER, NO_PROVISIONER, storageClassOf } from '../storage/volume-claims.ts';
 import type { Admission, Admitting } from './pod-admission.ts';
 
-/** Whether other machines reach it, too. They have no directories of this one. */
+/** Whether other machines can reach the volume too. They cannot reach this machine's directories. */
 const isElsewhere = (volume: Stored<'PersistentVolume'>): boolean =>
   (volume.spec?.local === undefined && volume.spec?.hostPath === undefined) || isReplicated(volume);
 
-/** Volumes that a pod makes for itself are nobody else's. */
+/** A pod's own ephemeral volumes are not shared with any other pod. */
 function isSingle(
   view: Admitting['view'],
   namespace: string,
@@ -27,7 +28,7 @@ function isSingle(
   const className = storageClassOf(claim);
   const { provisioner = LOCAL_PROVISIONER } = view.get('StorageClass', '', className) ?? {};
   if (provisioner !== NO_PROVISIONER) return provisioner !== LOCAL_PROVISIONER;
-  // The claim gets one of those that somebody has made, mostly disks of single machines.
+  // The claim will be bound to a pre-provisioned volume, usually a disk of a single machine.
   return view
     .list('PersistentVolume')
     .some((one) => storageClassOf(one) === className && isElsewhere(one));
@@ -37,7 +38,7 @@ function isSingle(
 export const writesToMovableVolume = (view: Admitting['view'], pod: Readonly<Pod>): boolean =>
   (pod.spec?.volumes ?? []).some((one) => isSingle(view, pod.metadata?.namespace ?? '', one));
 
-/** What the pod itself says stays. */
+/** An explicit setting on the pod is left unchanged. */
 export const withWriterMark: Admission = (pod, { view }) => {
   const { annotations } = pod.metadata ?? {};
   if (annotations?.[SINGLE_WRITER] !== undefined || !writesToMovableVolume(view, pod)) return pod;

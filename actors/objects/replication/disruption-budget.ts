@@ -1,4 +1,5 @@
-// What a disruption budget says when one of its pods shall be evicted. Whoever evicts counts it down in the same write.
+// Checks an eviction against the pod's PodDisruptionBudget. The evicting caller decrements the budget in the same
+// write.
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { PodDisruptionBudget } from 'kubernetes-types/policy/v1.d.ts';
@@ -10,7 +11,7 @@ import type { ObjectView, ObjectWrite } from '../objects.ts';
 export type BudgetVerdict =
   /** The writes are empty when no budget is concerned. */
   | { readonly type: 'allowed'; readonly writes: readonly ObjectWrite[] }
-  /** `isCounted` is false while the budget was not looked at since its last change. */
+  /** `isCounted` is false if the budget has not been reconciled since its last change. */
   | { readonly type: 'refused'; readonly why: string; readonly isCounted: boolean }
   /** More than one budget selects the pod. */
   | { readonly type: 'ambiguous' };

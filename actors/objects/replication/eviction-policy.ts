@@ -1,4 +1,4 @@
-// The zone's eviction policy: how long the pods of a silent node wait before they are replaced and deleted. Pure.
+// The zone's eviction policy: how long the pods of an unreachable node wait before they are replaced and deleted. Pure.
 
 import { z } from 'zod';
 import { speaks } from '../../../consensus/index.ts';
@@ -19,7 +19,7 @@ const between = (min: number, max: number): z.ZodNumber => {
 const policySchema = z.strictObject({
   /** While the machine's kernel responds, replacements start this much later. */
   replacementDelaySeconds: between(0, DAY_SECONDS),
-  /** A pod with a controller is deleted after its node has been silent for this long. */
+  /** A pod with a controller is deleted after its node has been unreachable for this long. */
   deleteAfterSeconds: between(0, DAY_SECONDS),
   deleteJobAfterSeconds: between(0, DAY_SECONDS),
   /** For pods without a controller. */
@@ -28,7 +28,7 @@ const policySchema = z.strictObject({
   deleteRespondingAfterSeconds: between(0, DAY_SECONDS),
   /** The pods of at most this many nodes are deleted in a minute. */
   nodesPerMinute: between(1, 6_000),
-  /** How long the zone waits for a silent node before it replaces the node's single writers. */
+  /** How long the zone waits for an unreachable node before it replaces the node's single writers. */
   writerLeaseSeconds: between(5, 600),
 });
 

@@ -1,4 +1,4 @@
-// Ranges of cluster addresses that users add to those of the zone, as ServiceCIDRs. Pure.
+// The Service IP ranges that users add to the zone's own, as ServiceCIDRs. Pure.
 
 import type { StoreView } from '../../../consensus/index.ts';
 import { cidrContains, parseAddress, parseCidr } from '../../values/cidr.ts';
@@ -8,7 +8,7 @@ import { networkOf } from './zone-network.ts';
 
 export const SERVICE_RANGE_DUTY = 'service-range';
 
-/** The record of added ranges. Older peers do not know it, and lead nobody there. */
+/** The record of added ranges. Older peers do not know it, and do not route those ranges. */
 export const addedRangesKey = '/skein/added-service-ranges';
 
 /** Each range, and whether Services may still get addresses in it. */
@@ -25,13 +25,13 @@ export const addedRangesRule: RecordRule = {
 export const addedRanges = (records: Pick<StoreView, 'get'>): AddedRanges =>
   JSON.parse(records.get(addedRangesKey)?.value ?? '{}') as AddedRanges;
 
-/** Those of the zone first. One may be a part of another. */
+/** The zone's own ranges come first. One range may contain another. */
 export const allServiceRanges = (records: Pick<StoreView, 'get'>): readonly string[] => [
   ...networkOf(records).services,
   ...Object.keys(addedRanges(records)),
 ];
 
-/** Tells cluster addresses at each moment. The ranges are read anew only after a change. */
+/** Recognises cluster IPs by the current ranges, which are parsed again only after a change. */
 export function createServiceRanges(records: Pick<StoreView, 'get'>): {
   readonly has: (address: string) => boolean;
 } {

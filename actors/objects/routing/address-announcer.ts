@@ -1,15 +1,17 @@
-// The port through which this machine takes an address of its LAN, and tells its neighbours.
+// The port through which this machine claims an address on its LAN and announces it to its neighbours.
 
 import type { Result } from '../../../runtime/index.ts';
 
 export interface AddressAnnouncer {
-  /** Whether a network of this machine has the address, so that its neighbours look for it there. */
+  /** Whether the address is in one of this machine's subnets, so that neighbours look for it there. */
   readonly canHold: (address: string) => boolean;
   /**
-   * Takes the address, or keeps it, for so long. Then the kernel lets go of it by itself, even if this peer was killed.
-   * Errors have messages for people.
+   * Claims or renews the address for this many seconds. After that the kernel removes it, even if this peer was killed.
+   * Error messages are meant for users.
    */
   readonly hold: (address: string, seconds: number) => Promise<Result<void>>;
-  /** Has the neighbours learn that the address is here now. What cannot be sent is lost. */
+  /**
+   * Announces to the neighbours that the address is now on this machine. Announcements that cannot be sent are dropped.
+   */
   readonly announce: (address: string) => void;
 }

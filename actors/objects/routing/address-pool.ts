@@ -1,4 +1,4 @@
-// The pool of addresses for Services of type LoadBalancer: what it may hold, and what is free. Pure.
+// The address pool for Services of type LoadBalancer: validates its entries and finds free addresses. Pure.
 //
 //   192.0.2.50    192.0.2.64/28    192.0.2.50-192.0.2.60    and the same of IPv6
 
@@ -21,7 +21,7 @@ import type { ZoneNetwork } from './zone-network.ts';
 const BLOCK_LIMIT = 65_536;
 
 export const LOAD_BALANCER_DUTY = 'load-balancer';
-/** The prefix of the keys. Each has the Service that holds the address, as NAMESPACE/NAME. */
+/** The prefix of the allocation keys. Each value is the Service that holds the address, as NAMESPACE/NAME. */
 export const poolPrefix = '/skein/pool-addresses/';
 
 export const poolKey = (address: string): string => `${poolPrefix}${address}`;
@@ -42,7 +42,7 @@ export const heldOfPool = (view: Pick<StoreView, 'range'>): ReadonlyMap<string, 
       .kvs.map(({ key, value }) => [key.slice(poolPrefix.length), value]),
   );
 
-/** Neighbouring addresses. */
+/** A contiguous range of addresses. */
 interface Block {
   readonly first: Address;
   readonly count: number;
@@ -51,7 +51,7 @@ interface Block {
 const numberOf = (address: Address): bigint =>
   BigInt(`0x${Buffer.from(address.toByteArray()).toString('hex')}`);
 
-/** Undefined when the text is none of the three kinds. */
+/** Undefined if the text is not an address, a CIDR or a range. */
 function blockOf(text: string): Block | undefined {
   const range = parseCidr(text);
   if (range !== undefined) {
@@ -101,7 +101,7 @@ export function isInPool(pool: readonly string[], address: string): boolean {
   });
 }
 
-/** The first address of this family that nobody has. */
+/** The first unallocated address of this family. */
 export function freeOfPool(
   pool: readonly string[],
   family: IpFamily,

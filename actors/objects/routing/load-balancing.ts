@@ -1,17 +1,20 @@
-// Whose work the addresses of a Service of type LoadBalancer are, and which ones it asks for. Pure.
+// Which controller assigns the addresses of a Service of type LoadBalancer, and which addresses it requests. Pure.
 
 import type { Service } from 'kubernetes-types/core/v1.d.ts';
 import { parseAddress, formatAddress } from '../../values/cidr.ts';
 import type { ZoneNetwork } from './zone-network.ts';
 
-/** The class of Services that get their addresses here, whatever the zone's settings say. */
+/** The loadBalancerClass of Services that get their addresses from Skein, whatever the zone's settings say. */
 const OWN_CLASS = 'skein.dev/load-balancer';
 
-/** By which a cloud's own program knows its Services, if they name no class. */
+/** The annotation by which a cloud's controller recognises its Services, if they name no class. */
 const CLOUD_TYPE = 'service.beta.kubernetes.io/aws-load-balancer-type';
 const CLOUD_TYPES: readonly string[] = ['external', 'nlb-ip'];
 
-/** As people write them for the usual programs. Each has one address, or one of each family. */
+/**
+ * The annotations with which users request addresses from common load balancers. Each has one address, or one per
+ * family.
+ */
 const WISHES = [
   'metallb.io/loadBalancerIPs',
   'metallb.universe.tf/loadBalancerIPs',
@@ -29,7 +32,7 @@ function isWrittenByOthers({ metadata, status }: Readonly<Service>): boolean {
   );
 }
 
-/** Another program gives this Service its addresses, so nobody here touches them. */
+/** Whether another controller assigns this Service's addresses, in which case Skein leaves them alone. */
 export function isLeftToOthers(
   service: Readonly<Service>,
   { loadBalancers }: Pick<ZoneNetwork, 'loadBalancers'>,

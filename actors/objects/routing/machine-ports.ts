@@ -1,12 +1,12 @@
-// Which ports of machines stay theirs, whatever Services ask for. Pure.
+// The ports that stay reserved for the machines themselves, whatever Services request. Pure.
 
 import type { Stored } from '../../kinds/kinds.ts';
 import type { ObjectView } from '../objects.ts';
 
-/** By which people reach their machines: a Service that had it on all of them would lock everybody out. */
+/** A Service that took the SSH port on every machine would lock all users out. */
 export const SSH_PORT = 22;
 
-/** Whether this is the port for SSH of a machine, and not of an address that a Service has for itself. */
+/** Whether this is the SSH port on a machine's address, rather than on a Service's dedicated address. */
 export const isSshOfMachine = (
   view: Pick<ObjectView, 'list'>,
   address: string,

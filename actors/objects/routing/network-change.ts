@@ -1,4 +1,4 @@
-// Which settings of the zone's networks may change, and into what. Pure.
+// Validates changes to the zone's network settings. Pure.
 
 import { z } from 'zod';
 import type { RecordRule } from '../store/proposed-writes.ts';
@@ -7,18 +7,18 @@ import { contains, doMeet, rangeProblem } from './range-rules.ts';
 import { networkKey } from './zone-network.ts';
 import type { ZoneNetwork } from './zone-network.ts';
 
-/** The resource of the API through which users change them. */
+/** The API resource through which users change the settings. */
 export const NETWORKS = 'networks';
 
-/** Lower ports belong to others, and the two after it are used, too. */
+/** Lower ports are privileged, and the two ports after the chosen one are used too. */
 const PORTS = { least: 1_024, most: 65_533 };
-/** UDP ports that peers use otherwise: to hear each other, and to agree whose rules the kernel of a machine has. */
+/** UDP ports that peers already use: to hear each other, and to agree which peer owns a machine's kernel rules. */
 const TAKEN_PORTS = [7_460, 7_479];
 const RANGES_LIMIT = 64;
 
 const ranges = z.array(z.string().max(64)).max(RANGES_LIMIT);
 
-/** What users send: only what they want to change. */
+/** What users send: only the fields to change. */
 export const networkChange = z.strictObject({
   services: ranges.optional(),
   pods: ranges.optional(),
@@ -28,7 +28,7 @@ export const networkChange = z.strictObject({
   loadBalancers: z.enum(['skein', 'others']).optional(),
 });
 
-/** What belongs to somebody already. */
+/** The addresses that are already in use. */
 export interface HeldAddresses {
   /** The names of nodes by their ranges. */
   readonly nodes: ReadonlyMap<string, string>;
@@ -83,7 +83,7 @@ export function refuseChange(
   return undefined;
 }
 
-/** Only users who may change networks do, and founders. */
+/** Only authorised users may change the network settings, and the peer that bootstraps the zone. */
 export const networkRule: RecordRule = {
   prefix: networkKey,
   refuse: (_record, { behalf }) =>

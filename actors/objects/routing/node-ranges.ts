@@ -1,4 +1,4 @@
-// Which range of pod addresses belongs to which node: a record for each range, so that no two nodes have the same.
+// Pod CIDR allocation: one record for each node's range of pod addresses, so that no two nodes have the same range.
 
 import { prefixEnd } from '../../../consensus/index.ts';
 import type { StoreView } from '../../../consensus/index.ts';
@@ -8,7 +8,7 @@ import { familyOf, NODE_BITS } from './range-rules.ts';
 import type { IpFamily } from './range-rules.ts';
 
 export const POD_RANGES_DUTY = 'pod-ranges';
-/** The prefix of the keys. Each has the name of the node that holds the range. */
+/** The prefix of the allocation keys. Each value is the name of the node that holds the range. */
 const PREFIX = '/skein/node-ranges/';
 export const nodeRangeKey = (range: string): string => `${PREFIX}${range}`;
 
@@ -28,7 +28,7 @@ export const heldRanges = (view: Pick<StoreView, 'range'>): ReadonlyMap<string, 
       .kvs.map(({ key, value }) => [key.slice(PREFIX.length), value]),
   );
 
-/** How many nodes a range has room for. */
+/** How many node ranges fit in a pod range. */
 const roomIn = (range: string): number =>
   2 ** (NODE_BITS[familyOf(range)] - parseCidr(range)!.bits);
 
@@ -39,7 +39,7 @@ function partOf(range: string, index: number): string {
   return `${formatAddress(addressAt(whole, index * 2 ** hostBits))}/${NODE_BITS[family]}`;
 }
 
-/** The first part of these ranges that nobody has. */
+/** The first unallocated node range within these pod ranges. */
 export function freeNodeRange(
   pods: readonly string[],
   family: IpFamily,
@@ -55,7 +55,7 @@ export function freeNodeRange(
   return undefined;
 }
 
-/** How many more nodes can come. */
+/** How many more nodes can get a range. */
 export function freeNodeRanges(pods: readonly string[], held: ReadonlyMap<string, string>): number {
   const free = (family: IpFamily): number => {
     const room = pods

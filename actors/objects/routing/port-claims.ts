@@ -20,7 +20,7 @@ import { networkOf } from './zone-network.ts';
 
 /** Ingresses and Gateways share their ports, so they are one claimant. Claimants are stored: do not reword them. */
 export const PROXY = 'the proxy for Ingresses and Gateways';
-/** Begins the name of a claimant whose pods replace each other. */
+/** The prefix of the name of a claimant whose pods replace each other. */
 export const WORKLOAD = 'the pods of ';
 
 export interface PortClaim {
@@ -34,10 +34,10 @@ export interface PortClaim {
   readonly address?: string;
   /** Absent for all machines. */
   readonly node?: string;
-  /** Of a `loadBalancer`: whether its status lists no address, and the addresses if its policy is `Local`. */
+  /** For a `loadBalancer`: whether its status lists no address, and the addresses if its policy is `Local`. */
   readonly isPending?: boolean;
   readonly localAddresses?: readonly string[];
-  /** Of an `address`: the range of the zone that it is in. Such a claim never gets its port. */
+  /** For an `address`: the zone's range that contains it. Such a claim never gets its port. */
   readonly rangeOwner?: string;
   readonly kind: KindId;
   readonly namespace: string;

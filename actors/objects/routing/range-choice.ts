@@ -1,4 +1,4 @@
-// Chooses the ranges of a new zone, so that they meet no network that its first machine has or talks to. Pure.
+// Chooses a new zone's Service and pod ranges, so that they overlap no network that its first machine uses. Pure.
 
 import { randomHex, SkeinError } from '../../../runtime/index.ts';
 import type { Random } from '../../../runtime/index.ts';
@@ -6,25 +6,25 @@ import { formatCidr, parseCidr } from '../../values/cidr.ts';
 import { contains, doMeet, familyOf, rangeProblem } from './range-rules.ts';
 import type { IpFamily, Ranges } from './range-rules.ts';
 
-/** A network that a machine has or talks to. */
+/** A network that a machine is attached to or communicates with. */
 export interface UsedNetwork {
   /** Such as `10.97.0.0/16`. */
   readonly network: string;
   /** Where it was seen, such as `eth0`. */
   readonly at: string;
-  /** It is the address of a router that leads to others. */
+  /** The address is that of a router to other networks. */
   readonly isRouter?: true;
 }
 
-/** What the founder of a zone asks for. What is left out is chosen. */
+/** The ranges requested when a zone is created. Omitted ones are chosen automatically. */
 export interface RangeWish {
   readonly services?: readonly string[] | undefined;
   readonly pods?: readonly string[] | undefined;
-  /** The main one first. Default: those of the named ranges, or IPv4. */
+  /** The primary family first. Default: the families of the named ranges, or IPv4. */
   readonly families?: readonly IpFamily[] | undefined;
 }
 
-/** Kubernetes' usual ranges first. The last ones are for machines that lead all private networks elsewhere. */
+/** Kubernetes' usual ranges first. The last ones are for machines that route all private networks elsewhere. */
 const SERVICE_RANGES = [
   ...[96, 112, 80, 64, 48].map((second) => `10.${second}.0.0/12`),
   ...[20, 24, 28].map((second) => `172.${second}.0.0/16`),
@@ -48,10 +48,10 @@ export const networkInRange = (
 /** `10.97.0.0/16 (eth0)` */
 export const usedText = ({ network, at }: UsedNetwork): string => `${network} (${at})`;
 
-/** Links of pods, whose addresses are in their range as they should be. */
+/** Pod interfaces, whose addresses are expected to be in the pod range. */
 export const isPodLink = (link: string): boolean => /^(skein|veth|cni)/.test(link);
 
-/** What is in the way of pods elsewhere; undefined if nothing is. */
+/** What conflicts with reaching pods on other machines; undefined if nothing does. */
 export function troubleWithPods(
   ranges: readonly string[],
   used: readonly UsedNetwork[],
@@ -67,27 +67,27 @@ export function troubleWithPods(
 const isFree = (range: string, used: readonly UsedNetwork[]): boolean =>
   !used.some(({ network }) => doMeet(range, network));
 
-/** The first usual range that meets none of these networks. */
+/** The first default range that overlaps none of these networks. */
 const freeRange = (of: keyof Ranges, used: readonly UsedNetwork[]): string | undefined =>
   (of === 'services' ? SERVICE_RANGES : POD_RANGES).find((range) => isFree(range, used));
 
-/** Two neighbours in a /47 that nobody else has, by chance (RFC 4193). */
+/** Two adjacent ranges in a random unique local /47 (RFC 4193). */
 function uniqueRanges(random: Random): Record<keyof Ranges, string> {
   const digits = randomHex(random, 5);
   const last = Number.parseInt(digits.slice(6), 16) & 0xfffe;
   const start = `fd${digits.slice(0, 2)}:${digits.slice(2, 6)}`;
   const block = (number: number): string => `${start}:${number.toString(16)}::`;
-  // Chance gives leading zeros, too, which a range is not written with.
+  // Random groups may have leading zeros, which the canonical form omits.
   const plain = (range: string): string => formatCidr(parseCidr(range)!);
   return { services: plain(`${block(last + 1)}/108`), pods: plain(`${block(last)}/48`) };
 }
 
-/** How a flag is called. */
+/** The command-line flag for each kind of range. */
 const FLAGS = { services: '--service-range', pods: '--pod-range' } as const;
 
 /**
- * Throws `invalid` for ranges that cannot be, and `conflict` for a named one that this machine uses otherwise: its
- * network would become unreachable.
+ * Throws `invalid` for invalid ranges, and `conflict` for a requested range that overlaps a network of this machine,
+ * which would become unreachable.
  */
 export function chooseRanges(
   wish: RangeWish,

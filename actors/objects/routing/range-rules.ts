@@ -1,4 +1,4 @@
-// Which ranges a zone can have for Services and pods. Pure.
+// Validates a zone's Service and pod CIDR ranges. Pure.
 
 import { cidrContains, formatCidr, parseCidr } from '../../values/cidr.ts';
 import type { ZoneNetwork } from './zone-network.ts';
@@ -11,17 +11,17 @@ export type IpFamily = 'IPv4' | 'IPv6';
 
 export const familyOf = (address: string): IpFamily => (address.includes(':') ? 'IPv6' : 'IPv4');
 
-/** The prefix of the part that each node gets for its pods. */
+/** The prefix length of each node's pod range. */
 export const NODE_BITS: Readonly<Record<IpFamily, number>> = { IPv4: 24, IPv6: 64 };
 
-/** The shortest and the longest prefix. Larger ranges of Services would hold more addresses than anybody can use. */
+/** The shortest and longest prefix length. Larger Service ranges would hold more addresses than could ever be used. */
 const SIZES: Readonly<Record<keyof Ranges, Readonly<Record<IpFamily, readonly [number, number]>>>> =
   {
     services: { IPv4: [12, 24], IPv6: [108, 120] },
     pods: { IPv4: [8, NODE_BITS.IPv4], IPv6: [32, NODE_BITS.IPv6] },
   };
 
-/** Whether one range or address has all of the other. */
+/** Whether `outer` contains all of the range or address `inner`. */
 export function contains(outer: string, inner: string): boolean {
   const [whole, part] = [parseCidr(outer), parseCidr(inner)];
   return whole !== undefined && part !== undefined && cidrContains(whole, part);
@@ -30,7 +30,7 @@ export function contains(outer: string, inner: string): boolean {
 export const doMeet = (one: string, other: string): boolean =>
   contains(one, other) || contains(other, one);
 
-/** What is wrong with one range; a sentence that names it. */
+/** Why one range is invalid, as a message that names the range. */
 function oneProblem(of: keyof Ranges, text: string): string | undefined {
   const range = parseCidr(text);
   if (range === undefined) return `${text} is no range such as 10.96.0.0/12`;

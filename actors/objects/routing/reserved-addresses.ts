@@ -1,4 +1,5 @@
-// Which addresses of its networks a machine knows to be taken: routers, and the first and last of each. Pure.
+// The addresses that a machine knows to be reserved in its subnets: routers, and each subnet's first and last address.
+// Pure.
 
 import type { Node } from 'kubernetes-types/core/v1.d.ts';
 import {
@@ -12,12 +13,12 @@ import type { ObjectView } from '../objects.ts';
 import { isPodLink } from './range-choice.ts';
 import type { UsedNetwork } from './range-choice.ts';
 
-/** The annotation of a Node with those that its peer saw when it started, separated by commas. */
+/** The Node annotation with the reserved addresses that its peer saw at startup, separated by commas. */
 export const RESERVED_KEY = 'skein.dev/reserved-addresses';
 /** A machine has a handful. */
 const RESERVED_LIMIT = 256;
 
-/** Of IPv4, the last one means all machines of the network. Smaller networks have no such addresses. */
+/** In IPv4, the last address is the broadcast address. The smallest subnets reserve no addresses. */
 function endsOf(network: string): readonly string[] {
   const range = parseCidr(network)!;
   const hostBits = range.address.toByteArray().length * 8 - range.bits;
@@ -43,7 +44,7 @@ const reservedBy = ({ metadata }: Readonly<Node>): readonly string[] =>
     .flatMap((text) => parseAddress(text) ?? [])
     .map(formatAddress);
 
-/** Of all machines. No Service can have one of them as an external IP. */
+/** The reserved addresses of all machines. No Service may use one as an external IP. */
 export const reservedAddresses = (view: Pick<ObjectView, 'list'>): ReadonlySet<string> =>
   new Set(view.list('Node').flatMap(reservedBy));
 

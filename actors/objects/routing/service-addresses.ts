@@ -22,7 +22,7 @@ import type { RecordRule } from '../store/proposed-writes.ts';
 import { writesUid } from '../store/proposed-writes.ts';
 import { askedAddresses, familiesOf, refuse } from './service-families.ts';
 
-/** The place in a range of the first address for Services: the API has the one before it. */
+/** The offset in a range of the first address for Services. The API has the address before it. */
 const FIRST_PLACE = 2;
 
 const FIRST_NODE_PORT = 30_000;
@@ -33,7 +33,7 @@ const ADDRESS_PROBES_LIMIT = 4_096;
 
 /** The key with the uid of the Service that has this address. It exists as long as the Service. */
 export const addressKey = (address: string): string => `/skein/service-addresses/${address}`;
-/** The same for an address as people write it, which may be one of several ways. */
+/** The same for an address as a user wrote it, which may not be in canonical form. */
 const keyAsked = (text: string): string => addressKey(canonicalAddress(text) ?? text);
 export const nodePortKey = (port: number): string => `/skein/service-node-ports/${port}`;
 
@@ -177,7 +177,7 @@ function allocateAddress(
   throw refuse('spec.clusterIP', `no address of ${names} is free: add a range, as a ServiceCIDR`);
 }
 
-/** A Service that gives up its second family need not clear what belonged to that. */
+/** A Service that drops its second IP family need not clear that family's fields itself. */
 function narrowed(spec: ServiceSpec, { view, uid }: AllocationContext): ServiceSpec {
   const [first = '', second] = askedAddresses(spec);
   const isOwn = second !== undefined && view.get(keyAsked(second))?.value === uid;
@@ -201,7 +201,7 @@ function allocateClusterAddresses(
     const ranges = [...network.services, ...open].filter((one) => familyOf(one) === family);
     return allocateAddress(ranges, asked[index], network, context);
   });
-  // A range may close meanwhile.
+  // A range may be closed concurrently.
   const to = context.view.get(addedRangesKey)?.modRevision ?? 0;
   const still = { target: 'mod', key: addedRangesKey, is: '=', to } as const;
   const clusterIPs = found.map(([address]) => address);

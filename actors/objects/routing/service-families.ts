@@ -1,4 +1,4 @@
-// Which IP families a Service has, by what it asks for and what the zone has. Pure.
+// Decides a Service's IP families, from what it requests and what the zone has. Pure.
 
 import type { ServiceSpec } from 'kubernetes-types/core/v1.d.ts';
 import { SkeinError } from '../../../runtime/index.ts';
@@ -18,8 +18,8 @@ export const askedAddresses = ({ clusterIP = '', clusterIPs }: ServiceSpec): rea
   clusterIPs ?? (clusterIP === '' ? [] : [clusterIP]);
 
 /**
- * `known` are the families of the zone, the main one first. A headless Service without a selector gets its endpoints
- * from somebody else, so their addresses may be of any family. Throws `invalid`, with the field.
+ * `known` lists the zone's families, the primary one first. A headless Service without a selector has endpoints that
+ * are managed externally, so their addresses may be of any family. Throws `invalid`, with the field.
  */
 export function familiesOf(spec: ServiceSpec, known: readonly IpFamily[]): Families {
   const addresses = askedAddresses(spec).filter((address) => address !== 'None');

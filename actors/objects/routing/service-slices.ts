@@ -24,7 +24,7 @@ export const servicesOfChange = ({
     ? [`${key.namespace}/${key.name}`]
     : [object, previous].flatMap((slice) => (slice === undefined ? [] : serviceOfSlice(slice)));
 
-/** Whether connections to a Service may lead to this pod, as the log has it. */
+/** Whether connections to a Service may be routed to this pod, according to the store. */
 export const isPodServed = (view: Pick<ObjectView, 'listLeadingTo'>, uid: string): boolean =>
   view
     .listLeadingTo('EndpointSlice', { pod: uid })

@@ -1,27 +1,32 @@
-// The settings of a zone's networks: the ranges of Services and pods, and how packets go from machine to machine. Pure.
+// A zone's network settings: the Service and pod ranges, and how packets travel between machines. Pure.
 
 import type { StoreView } from '../../../consensus/index.ts';
 import { addressAt, formatAddress, parseCidr } from '../../values/cidr.ts';
 
-/** The key of the settings. Its founder writes it, and later a user who may change networks. */
+/**
+ * The key of the settings. They are written when the zone is bootstrapped, and later by users who may change networks.
+ */
 export const networkKey = '/skein/network';
 
 export interface ZoneNetwork {
-  /** The ranges of cluster addresses, the main family first. They never change. */
+  /** The cluster IP ranges, the primary family first. They never change. */
   readonly services: readonly string[];
   /** The ranges from which each node gets one for its pods. */
   readonly pods: readonly string[];
-  /** Whether packets of pods may cross the LAN in the clear. */
+  /** Whether pod traffic may cross the LAN unencrypted. */
   readonly trustsLan: boolean;
-  /** The UDP port for packets of pods between machines. */
+  /** The UDP port for pod traffic between machines. */
   readonly podPort: number;
   /** Addresses and ranges for Services of type LoadBalancer. Without any, they get those of the machines. */
   readonly pool: readonly string[];
-  /** Who gives addresses to those Services that name no class: this zone, or a program of its users. */
+  /**
+   * What assigns addresses to LoadBalancer Services that name no class: this zone, or a controller that users
+   * installed.
+   */
   readonly loadBalancers: 'skein' | 'others';
 }
 
-/** The settings of zones without a record, as those of the first release. */
+/** The settings of a zone without a record, which are those of the first release. */
 export const FIRST_NETWORK: ZoneNetwork = {
   services: ['10.96.0.0/12'],
   pods: ['10.244.0.0/16'],

@@ -29,7 +29,7 @@ export interface ObjectTransaction {
   readonly also: { readonly compare: readonly Compare[]; readonly success: readonly Operation[] };
 }
 
-/** A record is read several times for each pod, while it is decided, bound and released. */
+/** Caches parsed records: a record is read several times for each pod, as it is scheduled, bound and released. */
 const readBefore = new WeakMap<KeyValue, NodeAllocation>();
 
 /** The record; empty for a node without one. Throws `corrupt` for an invalid value. */
@@ -236,7 +236,7 @@ export function releaseTransaction({ pod, record, status }: Release): ObjectTran
   };
 }
 
-/** Only the node itself keeps the mirror pods of its static pods. */
+/** Only the node itself maintains the mirror pods of its static pods. */
 function endOf(pod: Stored<'Pod'>): ObjectWrite {
   const isKept = isEnding(pod) && finalizersOf(pod).length > 0 && !isMirror(pod);
   if (!isKept) return { type: 'delete', kind: 'Pod', object: pod };
@@ -248,7 +248,7 @@ function endOf(pod: Stored<'Pod'>): ObjectWrite {
 export const hasRoom = (record: KeyValue | undefined, uid: string): boolean =>
   Object.hasOwn(readAllocation(record), uid);
 
-/** True while nobody was bound to the node or released. */
+/** A comparison that holds as long as no pod is bound to the node or released from it. */
 export const unchangedRecord = (node: string, record: KeyValue | undefined): Compare => ({
   target: 'mod',
   key: allocationKey(node),

@@ -1,11 +1,11 @@
-// Claims on devices and the pods that they belong to: small rules that several rooms need. Pure.
+// Rules about ResourceClaims for devices and the pods that own them, shared by several features. Pure.
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { controllerOf } from '../../kinds/meta/meta.ts';
 import { isPodTerminal } from '../../kinds/pod/pod-status.ts';
 import type { ResourceClaim } from '../../kinds/resource/device-kinds.ts';
 
-/** Keeps a claim while it has devices. */
+/** Protects a claim from deletion while it has devices allocated. */
 export const DEVICE_FINALIZER = 'resource.kubernetes.io/delete-protection';
 /** Names the entry of a pod's spec.resourceClaims that a claim was made for. */
 export const POD_CLAIM_NAME = 'resource.kubernetes.io/pod-claim-name';

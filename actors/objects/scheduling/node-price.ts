@@ -1,4 +1,4 @@
-// Where a Node says what an hour of its machine costs.
+// The Node annotation with the hourly price of its machine.
 
-/** The annotation: an amount such as `0.12`, in any one currency. */
+/** The value is an amount such as `0.12`, in any one currency. */
 export const PRICE_KEY = 'skein.dev/price';

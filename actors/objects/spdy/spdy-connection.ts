@@ -10,7 +10,8 @@ import { createSpdySession } from './spdy-session.ts';
 import type { SpdyEvent, SpdySide } from './spdy-session.ts';
 
 /**
- * When this many bytes wait for the other side, nothing more is read from it, so it cannot make us answer without end.
+ * When this many bytes are queued for the other side, reading stops, so that it cannot make us queue replies without
+ * limit.
  */
 const HIGH_WATER_BYTES = 1024 * 1024;
 
@@ -21,8 +22,8 @@ export interface SpdyConnection {
   /** Tells the other side that nothing more follows, and closes once everything is sent. */
   readonly close: () => void;
   /**
-   * Like `close`, but gives the other side this long to read the rest and close first. On a closed socket, its next ping
-   * would make the system drop what is still on its way.
+   * Like `close`, but gives the other side this long to read the rest and close first. If its next ping hit a closed
+   * socket, the kernel would drop the data still in transit.
    */
   readonly finish: (limitMs: number) => void;
   /** Resolves when the connection has ended; with a reason when the other side did not speak SPDY. */

@@ -1,4 +1,4 @@
-// Encodes and decodes SPDY/3.1 frames. Pure: bytes in pieces of any size go in, frames come out.
+// Encodes and decodes SPDY/3.1 frames. Pure: takes chunks of bytes of any size, and returns frames.
 //
 //   control  1|version 15|type 16|flags 8|length 24|payload        data  0|stream 31|flags 8|length 24|bytes
 
@@ -42,7 +42,7 @@ export type SpdyFrame =
       readonly isFinal: boolean;
       readonly block: Buffer;
     }
-  /** A frame may arrive in several pieces; only the last has `isFinal`. */
+  /** A frame may arrive in several chunks; only the last has `isFinal`. */
   | {
       readonly type: 'data';
       readonly streamId: number;

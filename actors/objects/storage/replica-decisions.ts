@@ -1,4 +1,4 @@
-// The decisions about copies that a node may propose to the log, and how the leader checks them. Pure.
+// The decisions about volume replicas that a node may propose, and how the leader validates them. Pure.
 //
 //   both current --alone, take--> one current --complete--> both current
 //
@@ -18,28 +18,28 @@ import { COPIES_PREFIX, decodeCopies, encodeCopies } from './volume-replicas.ts'
 import type { VolumeCopies } from './volume-replicas.ts';
 
 export type Decision =
-  /** This node writes from now on. It may take over from a machine that is lost. */
+  /** This node becomes the writer. It may take over from a lost machine. */
   | 'take'
-  /** It writes no more. */
+  /** This node stops writing. */
   | 'release'
-  /** It goes on without the other copy. */
+  /** This node continues without the other replica. */
   | 'alone'
-  /** The other copy has caught up. */
+  /** The other replica has caught up. */
   | 'complete'
-  /** Its own copy is not current any more. */
+  /** This node's replica is no longer current. */
   | 'behind'
   /** The volume has a file system. */
   | 'formatted'
-  /** Its copy has the data that the volume begins with. */
+  /** This node's replica has the volume's initial data. */
   | 'filled'
-  /** Its copy has the new size. */
+  /** This node's replica has the new size. */
   | 'enlarged'
-  /** Its disk has no room for the new size. */
+  /** This node's disk has no space for the new size. */
   | 'full'
-  /** The file system has it, too. */
+  /** The file system has been extended to the new size. */
   | 'extended';
 
-/** Whether a machine is lost, and nothing that must not run twice is left on it. */
+/** Whether a machine is lost, and no single writer can still be running on it. */
 export type IsLost = (node: string) => boolean;
 
 type Decide = (copies: VolumeCopies, node: string, isLost: IsLost) => Result<VolumeCopies>;
@@ -50,7 +50,7 @@ const isCurrent = ({ current }: VolumeCopies, node: string): boolean => current.
 
 const nodesOf = ({ copies }: VolumeCopies): string[] => copies.map(({ node }) => node);
 
-/** In the order of the copies. */
+/** The result is in the order of the replicas. */
 const withNode = (
   copies: VolumeCopies,
   nodes: readonly string[] | undefined,
@@ -67,7 +67,7 @@ const DECISIONS: Readonly<Record<Decision, Decide>> = {
     const { writer = node } = copies;
     if (writer !== node && !isLost(writer))
       return refuse(`a pod on ${writer} still has the volume`);
-    // Without data, any copy will do.
+    // Without data, any replica will do.
     if (!copies.isFormatted) return ok({ ...copies, current: nodesOf(copies), writer: node });
     if (!isCurrent(copies, node)) return behindWhom(copies, node);
     return ok({ ...copies, current: writer === node ? copies.current : [node], writer: node });
@@ -115,7 +115,7 @@ const DECISIONS: Readonly<Record<Decision, Decide>> = {
       : refuse('the copies have not grown yet'),
 };
 
-/** A copy that is behind may be made anew, in its old size. */
+/** A replica that is behind may be recreated, at its old size. */
 function withoutLostGrowth({ grown = [], ...copies }: VolumeCopies): VolumeCopies {
   const left = grown.filter((node) => isCurrent(copies, node));
   return left.length === 0 ? copies : { ...copies, grown: left };
@@ -131,7 +131,7 @@ export const decide = (
   return next.ok ? ok(withoutLostGrowth(next.value)) : next;
 };
 
-/** What the log says of machines. Their pods may outlive their peers, so the lease of these counts, too. */
+/** Decides from the store which machines are lost. Pods may outlive their peer, so the pods' lease counts too. */
 export const lostIn =
   (view: Pick<ObjectView, 'get'>, records: Pick<StoreView, 'get'>): IsLost =>
   (name) => {
@@ -141,10 +141,10 @@ export const lostIn =
     return isOff || leaseKeys(name).every((key) => records.get(key) === undefined);
   };
 
-/** The duty that makes copies, and puts them elsewhere. */
+/** The duty that creates and moves volume replicas. */
 export const COPIES_DUTY = 'volume-copies';
 
-/** The leader decides once more, from the same state. */
+/** The leader repeats the decision from the same state. */
 export const copiesRule = (records: Pick<StoreView, 'get'>): RecordRule => ({
   prefix: COPIES_PREFIX,
   refuse: ({ before, isPinned, value }, { behalf, node, view }) => {

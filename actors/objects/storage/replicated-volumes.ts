@@ -1,4 +1,4 @@
-// Volumes of the class `replicated` as objects: their names, what claims may ask for, and what nodes say of themselves. Pure.
+// The API objects of the storage class `replicated`: their names, what claims may request, and what nodes report. Pure.
 
 import type { PersistentVolume, VolumeNodeAffinity } from 'kubernetes-types/core/v1.d.ts';
 import { findCondition } from '../../kinds/meta/conditions.ts';
@@ -9,24 +9,24 @@ import { dataSourceOf, PROVISIONED_BY, storageClassOf } from './volume-claims.ts
 
 export const REPLICATED_CLASS = 'replicated';
 export const REPLICATED_PROVISIONER = 'skein.dev/replicated';
-/** Keeps a volume until its copies may go. */
+/** Holds a volume until its replicas may be deleted. */
 export const COPIES_FINALIZER = 'skein.dev/copies';
 
-/** The annotation of a Node with the address at which its copies are reached. Present if it can keep any. */
+/** The Node annotation with the address at which its volume replicas are reached. Present if the node can host any. */
 export const COPIES_ADDRESS_KEY = 'skein.dev/copies-address';
-/** The annotation of a Node with what it lacks to keep copies. */
+/** The Node annotation that lists what the node lacks to host volume replicas. */
 export const COPIES_MISSING_KEY = 'skein.dev/copies-missing';
-/** The annotation of a Node that is `"true"` if it can make a copy of a volume's data at one moment. */
+/** The Node annotation that is `"true"` if the node can make a point-in-time clone of a volume. */
 export const COPIES_CLONE_KEY = 'skein.dev/copies-clone';
-/** The annotation of a volume with the nodes that have a copy, current or not. */
+/** The volume annotation that lists the nodes with a replica, current or not. */
 export const COPIES_ON_KEY = 'skein.dev/copies-on';
 /** The condition of a claim: whether its data is on two machines. */
 export const REPLICATED = 'skein.dev/Replicated';
 
-/** Where machines mount replicated volumes. It goes with a restart, as mounts do. */
+/** Where machines mount replicated volumes. The directory disappears on reboot, as the mounts do. */
 export const REPLICATED_MOUNTS = '/run/skein/replicated';
 
-/** Pods get a directory of the volume, not its root, where the file system has something of its own. */
+/** Pods get a subdirectory of the volume, because its root contains the file system's own entries. */
 export const replicatedPath = (volume: string): string => `${REPLICATED_MOUNTS}/${volume}/data`;
 
 type Claim = Stored<'PersistentVolumeClaim'>;
@@ -36,7 +36,7 @@ const SOURCES = ['PersistentVolumeClaim', 'VolumeSnapshot'];
 export const isReplicated = ({ metadata }: Readonly<PersistentVolume>): boolean =>
   metadata?.annotations?.[PROVISIONED_BY] === REPLICATED_PROVISIONER;
 
-/** The nodes that have a copy, or make one. */
+/** The nodes that have a replica, or are creating one. */
 export const nodesWithCopies = ({ metadata }: Readonly<PersistentVolume>): readonly string[] =>
   metadata?.annotations?.[COPIES_ON_KEY]?.split(',') ?? [];
 
@@ -81,7 +81,7 @@ export interface UnfitNode {
   readonly missing: string;
 }
 
-/** What machines lack to keep copies. Empty as long as no claim wants any. */
+/** What machines lack to host volume replicas. Empty as long as no claim needs any. */
 export function unfitForCopies(view: Pick<ObjectView, 'list'>): readonly UnfitNode[] {
   const classes = view
     .list('StorageClass')
@@ -97,7 +97,7 @@ export function unfitForCopies(view: Pick<ObjectView, 'list'>): readonly UnfitNo
   });
 }
 
-/** Why the machine may not go yet: it has the only current copy of these volumes. Undefined when it may. */
+/** Why the machine may not be removed yet: it has the only current replica of these volumes. Undefined if it may. */
 export function onlyCopies(
   volumes: readonly Readonly<PersistentVolume>[],
   node: string,
@@ -122,7 +122,7 @@ export const currentNodes = (volume: Readonly<PersistentVolume>): readonly strin
       )?.values ?? [])
     : [];
 
-/** Pods go where the data is current. */
+/** The node affinity that schedules pods where the data is current. */
 export const affinityTo = (nodes: readonly string[]): VolumeNodeAffinity => ({
   required: {
     nodeSelectorTerms: [

@@ -1,4 +1,5 @@
-// The port to volumes that a machine must bring before its first pod uses them, and take away after the last one.
+// The volume attacher port, for volumes that a machine must attach before the first pod uses them and detach after the
+// last.
 //
 //   first pod --> bring --> open, for each pod ... close, for each pod --> take away
 
@@ -6,35 +7,35 @@ import type { PersistentVolumeSpec, Volume } from 'kubernetes-types/core/v1.d.ts
 import type { Result } from '../../../runtime/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 
-/** A volume of a pod, with what the zone says of it at this moment. */
+/** A pod's volume, with the zone's current objects for it. */
 export interface AskedVolume {
   readonly pod: Stored<'Pod'>;
   /** Its name in the pod. */
   readonly name: string;
-  /** Has the field that says what it is, such as `nfs` or `csi`. */
+  /** Has the field that gives the volume's type, such as `nfs` or `csi`. */
   readonly source: Readonly<Volume> | Readonly<PersistentVolumeSpec>;
-  /** Both are absent if the pod itself says what the volume is. */
+  /** Both are absent for an inline volume. */
   readonly volume?: Stored<'PersistentVolume'>;
   readonly claim?: Stored<'PersistentVolumeClaim'>;
-  /** Whether the pod wants to read only. */
+  /** Whether the pod mounts the volume read-only. */
   readonly isReadOnly: boolean;
 }
 
 /**
- * What is written down before a volume is brought. It is enough to take the volume away, even if all objects have gone
- * and the machine has started anew. It lies in a file, so it has no secrets.
+ * The record that is saved before a volume is attached. It suffices to detach the volume, even if all objects are gone
+ * and the machine has rebooted. It is stored in a file, so it contains no secrets.
  */
 export interface BroughtVolume {
-  /** Pods with the same id share what was brought. It fits into a file name. */
+  /** Pods with the same id share the attachment. The id is usable in a file name. */
   readonly id: string;
   /**
-   * If they differ from those of an earlier pod, then what is here is of no use any more. It is taken away before the
-   * volume is brought anew, and that waits for the earlier pods.
+   * If the details differ from those of an earlier pod, the existing attachment is stale. It is detached before the
+   * volume is attached again, which waits for the earlier pods to end.
    */
   readonly details: Readonly<Record<string, string>>;
 }
 
-/** The pod that a volume is opened for, and its name there. */
+/** The pod that a volume is opened for, and the volume's name in that pod. */
 export interface VolumeUser {
   readonly podUid: string;
   readonly name: string;
@@ -44,38 +45,38 @@ export interface BroughtPlace {
   /** The full path of a directory, or of a block device. */
   readonly path: string;
   readonly isDevice?: boolean;
-  /** Whether only pods of this machine use the files, which are given to the pod's user and group then. */
+  /** Whether only this machine's pods use the files. If so, the pod's user and group become their owners. */
   readonly isOwned: boolean;
-  /** Whether the pod's `fsGroup` gets the files nevertheless. */
+  /** Whether the pod's `fsGroup` is applied to the files even so. */
   readonly takesGroup?: boolean;
   /** Whether `refresh` is called each minute. */
   readonly isRenewed?: boolean;
 }
 
 /**
- * One kind of volumes. For each volume, one call is under way at a time. Calls are repeated after a failure and after
- * each start of the peer, so what was done already is no error. Each must end by itself, within two minutes, whatever
- * servers and disks do. The messages of errors are shown in the pod's Events.
+ * The attacher for one type of volume. For each volume, only one call is in flight at a time. Calls are repeated after
+ * a failure and after each start of the peer, so they must be idempotent. Each call must finish by itself within two
+ * minutes, whatever servers and disks do. Error messages are shown in the pod's Events.
  */
 export interface VolumeBringer {
   /** Unique, and the same in all releases. */
   readonly name: string;
-  /** Undefined for volumes of other kinds. Only reads, so that it may be called at any time. */
+  /** Undefined for volumes of other types. Has no side effects, so it may be called at any time. */
   readonly volumeFor: (asked: AskedVolume) => Result<BroughtVolume> | undefined;
   readonly bring: (volume: BroughtVolume, asked: AskedVolume) => Promise<Result<BroughtPlace>>;
-  /** Also called if `bring` failed, because it may have been done in part. */
+  /** Also called if `bring` failed, because the volume may be partly attached. */
   readonly takeAway: (volume: BroughtVolume) => Promise<Result<void>>;
-  /** Present if each pod gets a place of its own. */
+  /** Present if each pod gets a path of its own. */
   readonly perPod?: {
     readonly open: (volume: BroughtVolume, asked: AskedVolume) => Promise<Result<BroughtPlace>>;
     readonly close: (volume: BroughtVolume, user: VolumeUser) => Promise<Result<void>>;
-    /** The claim has changed while the pod runs. */
+    /** Called when the claim has changed while the pod runs. */
     readonly refresh?: (
       volume: BroughtVolume,
       asked: AskedVolume,
       place: BroughtPlace,
     ) => Promise<Result<void>>;
   };
-  /** The peer stops. What pods have stays. */
+  /** Called when the peer stops. The pods' volumes stay attached. */
   readonly close?: () => void;
 }

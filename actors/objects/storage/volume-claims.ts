@@ -28,7 +28,7 @@ export const LOCAL_CLASS = 'skein-local';
 export const LOCAL_PROVISIONER = 'skein.dev/local';
 /** A storage class with this provisioner never creates volumes. */
 export const NO_PROVISIONER = 'kubernetes.io/no-provisioner';
-/** Whether volumes of this provisioner are made by programs that users have installed. */
+/** Whether this is an external provisioner, which users have installed. */
 export const isOutside = (provisioner: string): boolean => !provisioner.startsWith('skein.dev/');
 /** Keeps a volume until its directory is deleted from its node. */
 export const LOCAL_FINALIZER = 'skein.dev/local-directory';
@@ -110,7 +110,7 @@ export function fitsClaim(volume: StorageVolume, claim: Claim): boolean {
     return false;
   }
   const wanted = claim.spec;
-  // Only a volume that somebody chose or made for this claim can hold the data that it asks for.
+  // Only a volume that was chosen or created for this claim can hold the data that the claim requests.
   const isChosen = spec?.claimRef !== undefined || (wanted?.volumeName ?? '') !== '';
   if (dataSourceOf(claim) !== undefined && !isChosen) return false;
   return (

@@ -1,4 +1,4 @@
-// On which nodes a volume is mounted, and when another node may take it. Pure.
+// Tracks the nodes on which a volume is mounted, and decides when another node may take it over. Pure.
 //
 // Processes that were killed have left data that their machine still writes. So a volume for a single node goes to the
 // next one only when the last has unmounted it, or surely writes no more.
@@ -12,15 +12,15 @@ import type { ObjectView } from '../objects.ts';
 type StorageVolume = Stored<'PersistentVolume'>;
 
 /**
- * The annotation of a CSIDriver that is `"true"` if its volumes take no more data from a machine that was detached or
- * that the zone has given up.
+ * The CSIDriver annotation that is `"true"` if its volumes accept no more writes from a machine that was detached or
+ * that the zone has given up on.
  */
 export const ENDS_WRITES = 'skein.dev/ends-writes';
 
-/** The taint by which people and tools say that a machine is off. */
+/** The taint with which operators and tools declare that a machine is powered off. */
 export const OUT_OF_SERVICE = 'node.kubernetes.io/out-of-service';
 
-/** The annotation of a volume by which people say the same of machines whose Node is gone, separated by commas. */
+/** The volume annotation with which operators declare the same for machines whose Node is gone, separated by commas. */
 const MACHINE_OFF = 'skein.dev/machine-off';
 
 const namesIn = ({ metadata }: StorageVolume, annotation: string): readonly string[] =>
@@ -28,7 +28,7 @@ const namesIn = ({ metadata }: StorageVolume, annotation: string): readonly stri
 
 export const holdersOf = (volume: StorageVolume): readonly string[] => namesIn(volume, MOUNTED_ON);
 
-/** What was said of machines before goes: they may be on again the next time. */
+/** Clears earlier declarations that machines are off: they may be on again the next time. */
 export function withHolders(volume: StorageVolume, nodes: readonly string[]): StorageVolume {
   const {
     [MOUNTED_ON]: _before,
@@ -44,8 +44,8 @@ export const isForManyNodes = ({ spec }: StorageVolume): boolean =>
   (spec?.accessModes ?? []).some((mode) => mode === 'ReadWriteMany' || mode === 'ReadOnlyMany');
 
 /**
- * Whether somebody said that the machine is off. That its Node is gone says nothing: its peer may live and write, and
- * make the Node anew.
+ * Whether the machine was declared powered off. A missing Node proves nothing: its peer may be alive, write, and
+ * recreate the Node.
  */
 export function isSaidOff(
   view: Pick<ObjectView, 'get'>,
@@ -57,7 +57,7 @@ export function isSaidOff(
   return !isNodeReady(node) && (node.spec?.taints ?? []).some(({ key }) => key === OUT_OF_SERVICE);
 }
 
-/** How a person says that a machine is off, which has the volume mounted. */
+/** The instruction for declaring that a machine which has the volume mounted is powered off. */
 export const sayingOff = (volume: string, node: string, hasNode: boolean): string =>
   hasNode
     ? `kubectl taint nodes ${node} ${OUT_OF_SERVICE}=nodeshutdown:NoExecute`
@@ -66,7 +66,7 @@ export const sayingOff = (volume: string, node: string, hasNode: boolean): strin
 export const endsWrites = (driver: Readonly<CSIDriver> | undefined): boolean =>
   driver?.metadata?.annotations?.[ENDS_WRITES] === 'true';
 
-/** Whether this node surely writes nothing more to the volume, although it has not said that it unmounted it. */
+/** Whether this node is certain to write no more to the volume, although it has not reported unmounting it. */
 export function isCutOff(
   view: Pick<ObjectView, 'get'>,
   volume: StorageVolume,

@@ -1,10 +1,10 @@
-// What machines must have installed for types of volumes. Pure.
+// The packages that machines must have installed for each volume type. Pure.
 
 interface VolumePackage {
   readonly name: string;
-  /** By which one knows that it is there. */
+  /** The program whose presence shows that the package is installed. */
   readonly program: string;
-  /** What the kernel needs. */
+  /** The required kernel module. */
   readonly module: string;
 }
 

@@ -1,4 +1,4 @@
-// What the zone's log says of a replicated volume: where its copies are, which are current, and who may write.
+// The store's record of a replicated volume: where its replicas are, which are current, and which node may write.
 
 import { z } from 'zod';
 import { prefixEnd } from '../../../consensus/index.ts';
@@ -6,40 +6,40 @@ import type { Compare, StoreView } from '../../../consensus/index.ts';
 
 export const COPIES_PREFIX = '/skein/copies/';
 
-/** The most replicated volumes of a zone: each has a port of its own on the machines with its copies. */
+/** The maximum number of replicated volumes in a zone: each has its own port on the machines with its replicas. */
 export const REPLICATED_VOLUMES_LIMIT = 1_000;
 
 const name = z.string().min(1).max(253);
 const schema = z.object({
-  /** No other volume of the zone has it. Its port and its device follow from it. */
+  /** Unique among the zone's volumes. The volume's port and device are derived from it. */
   number: z
     .number()
     .int()
     .min(0)
     .max(REPLICATED_VOLUMES_LIMIT - 1),
   sizeBytes: z.number().int().positive(),
-  /** Whoever connects to a copy proves that he knows it. */
+  /** The shared secret that authenticates connections to a replica. */
   secret: z.string().min(16).max(64),
-  /** Whether it has a file system. Until then there is no data, and any copy is as good as another. */
+  /** Whether the volume has a file system. Until then there is no data, and all replicas are equivalent. */
   isFormatted: z.boolean(),
-  /** A copy that is made anew gets another id, so nobody takes an old one for it. */
+  /** A recreated replica gets a new id, so that an old one is never mistaken for it. */
   copies: z.array(z.object({ node: name, id: z.string().regex(/^[0-9a-z-]{1,36}$/) })).length(2),
-  /** The nodes whose copy has all that any program was told to be safe. */
+  /** The nodes whose replica has every write that was acknowledged as durable. */
   current: z.array(name).min(1).max(2),
   /** The only node that may write. */
   writer: name.optional(),
-  /** The size that it shall get, and the nodes whose copy has it already. */
+  /** The target size of an expansion, and the nodes whose replica already has it. */
   growsTo: z.number().int().positive().optional(),
   grown: z.array(name).min(1).max(2).optional(),
-  /** The nodes whose disk has no room for that size. */
+  /** The nodes whose disk has no space for that size. */
   full: z.array(name).min(1).max(2).optional(),
-  /** The volume whose data it begins with, until the first copy has that. */
+  /** The volume to clone the initial data from, until the first replica has that data. */
   source: name.optional(),
 });
 
 export type VolumeCopies = Readonly<z.infer<typeof schema>>;
 
-/** What was read, and from which revision. */
+/** The record, with the revision at which it was read. */
 export interface ReadCopies {
   readonly copies: VolumeCopies;
   readonly revision: number;
@@ -47,7 +47,7 @@ export interface ReadCopies {
 
 export const copiesKey = (volume: string): string => `${COPIES_PREFIX}${volume}`;
 
-/** The same text for the same content, whoever writes it. */
+/** Canonical encoding: the same content gives the same text, whichever peer writes it. */
 export const encodeCopies = (copies: VolumeCopies): string => JSON.stringify(schema.parse(copies));
 
 export function decodeCopies(value: string): VolumeCopies | undefined {
@@ -77,10 +77,10 @@ export const allCopies = (records: Pick<StoreView, 'range'>): ReadonlyMap<string
     }),
   );
 
-/** The names of snapshots among the volumes begin so. */
+/** The prefix of the volume names of snapshots. */
 export const SNAPSHOT_PREFIX = 'snapshot-';
 
-/** Why a node must stay for snapshots, which have no PersistentVolume to say so; undefined if it need not. */
+/** Why a node must stay for its snapshots, which have no PersistentVolume to show that; undefined if it need not. */
 export function onlySnapshots(records: Pick<StoreView, 'range'>, node: string): string | undefined {
   const names = [...allCopies(records)]
     .filter(
@@ -93,7 +93,7 @@ export function onlySnapshots(records: Pick<StoreView, 'range'>, node: string): 
     : `all data of ${names.join(', ')} is on ${node} alone, until a second copy has caught up`;
 }
 
-/** True while nobody has decided anything about the volume since it was read. */
+/** A comparison that holds as long as the volume's record is unchanged since it was read. */
 export const unchangedCopies = (volume: string, { revision }: ReadCopies): Compare => ({
   target: 'mod',
   key: copiesKey(volume),

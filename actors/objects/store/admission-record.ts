@@ -1,4 +1,4 @@
-// A record that changes with every webhook and policy, so that no write overtakes a new one.
+// A record that changes with every admission webhook and policy, so that no write can bypass a new one.
 //
 //   a webhook or policy is written --> the record is written with it
 //   any other write                --> succeeds only if the record is as it was when the write was decided
@@ -9,7 +9,7 @@ import type { RecordRule } from './proposed-writes.ts';
 
 const KEY = '/skein/admission';
 
-/** The kinds that say who is asked before a write. */
+/** The kinds that configure admission. */
 export const CONFIGURING = [
   'MutatingWebhookConfiguration',
   'ValidatingWebhookConfiguration',
@@ -24,10 +24,13 @@ export const isConfiguring = (kind: KindId): boolean => configuring.has(kind);
 
 type Records = Pick<StoreView, 'get'>;
 
-/** 0 in a zone that never had any. */
+/** 0 in a zone that has never had a webhook or policy. */
 export const admissionRevision = (records: Records): number => records.get(KEY)?.modRevision ?? 0;
 
-/** For a write that was decided when the record had this revision. Empty in a zone that never had any. */
+/**
+ * The comparisons for a write that was admitted when the record had this revision. Empty in a zone that has never had a
+ * webhook or policy.
+ */
 export const underAdmission = (records: Records, decidedAt: number): readonly Compare[] =>
   admissionRevision(records) === 0 ? [] : [{ target: 'mod', key: KEY, is: '=', to: decidedAt }];
 

@@ -1,4 +1,4 @@
-// The table of kinds at the revision of a view: the built-in ones, and those of the definitions that it has.
+// The table of kinds at a view's revision: the built-in kinds, and those of its CustomResourceDefinitions.
 
 import type { KeyValue } from '../../../consensus/index.ts';
 import { customKindsOf } from '../../kinds/custom/custom-kinds.ts';
@@ -20,11 +20,11 @@ export interface KindsInView {
   readonly get: () => ServedKinds;
   /** The definitions without their schemas. */
   readonly heads: () => readonly Definition[];
-  /** A definition came, changed or went. */
+  /** Call when a definition is created, changed or deleted. */
   readonly changed: () => void;
 }
 
-/** What is asked of definitions often: names, versions, and how they stand. */
+/** The frequently read parts of a definition: names, versions and status. */
 function headOf({ metadata, spec, ...rest }: Definition): Definition {
   const { managedFields: _, ...known } = metadata ?? {};
   const versions = spec.versions.map(({ name, served, storage }) => ({ name, served, storage }));
@@ -36,7 +36,7 @@ export function createKindsInView(definitions: () => readonly KeyValue[]): Kinds
   let brought = new Map<string, Brought>();
   let present: { readonly table: ServedKinds; readonly heads: readonly Definition[] } | undefined;
 
-  /** What a definition brings stays the same until it changes, and so do its compiled schemas. */
+  /** The kinds of a definition are cached until it changes, and so are its compiled schemas. */
   const broughtBy = (kv: KeyValue): Brought => {
     const known = brought.get(kv.key);
     if (known?.modRevision === kv.modRevision) return known;

@@ -35,10 +35,10 @@ interface Held {
   readonly weight: number;
 }
 
-/** A usual object has fewer fields, lists and maps than this. */
+/** A typical object has fewer fields, lists and maps than this. */
 const USUAL_PARTS = 500;
 
-/** How many usual objects a text counts as. A list of empty lists takes twenty times its length when it is parsed. */
+/** How many typical objects a text counts as. A list of empty lists takes twenty times its length when it is parsed. */
 function weightOf(text: string): number {
   if (text.length < 4 * USUAL_PARTS) return 1;
   let parts = 0;

@@ -77,7 +77,7 @@ export function createObjects(store: Store, parsedMost?: number): ObjectStore {
   return { view, write, close: view.close };
 }
 
-/** The options that tell the leader on whose behalf is written; empty for the peer itself. */
+/** The options that tell the leader on whose behalf the write is made; empty for the peer itself. */
 export const inNameOf = (behalf: Behalf | undefined): WriteOptions =>
   behalf === undefined ? {} : { onBehalfOf: formatBehalf(behalf) };
 
@@ -94,8 +94,8 @@ function transactionOf(
 }
 
 /**
- * A write counts only under the webhooks and policies that its peer knows. One of those is subject to none, and changes
- * their record.
+ * A write is valid only under the webhooks and policies that its peer knows. A write of a webhook or policy is exempt,
+ * and changes the admission record.
  */
 function withAdmissionRecord(
   prepared: readonly PreparedWrite[],

@@ -42,7 +42,7 @@ export interface ProposedWrites {
   readonly view: ObjectView;
 }
 
-/** The permissions for records with a prefix, defined by the folder that they belong to. */
+/** The write permissions for records with a prefix, defined by the feature that owns them. */
 export interface RecordRule {
   readonly prefix: string;
   /** Returns the reason for a refusal; undefined when the write is allowed. */

@@ -1,4 +1,5 @@
-// The index for selectors: finds the objects that one matches, and those whose own selector matches some labels.
+// The label selector index: finds the objects that a selector matches, and the objects whose selector matches given
+// labels.
 //
 //   labelled objects     are indexed by each label
 //   selecting objects    are indexed by the rarest label that their selector requires
@@ -23,10 +24,10 @@ export type SelectingKind =
   | 'Job'
   | 'PodDisruptionBudget';
 
-/** The kinds that are indexed by where they lead. */
+/** The kinds that are indexed by their routing targets. */
 export type LeadingKind = 'Service' | 'EndpointSlice';
 
-/** Where a Service or a slice leads: the uid of a pod, the name of a node, or an address. */
+/** A routing target of a Service or a slice: the uid of a pod, the name of a node, or an address. */
 export type Place =
   | { readonly pod: string }
   | { readonly node: string }
@@ -43,11 +44,11 @@ export interface SelectionIndex {
   ) => readonly string[] | undefined;
   /** The store keys of candidates, which include all objects whose selector matches. */
   readonly selecting: (kind: SelectingKind, namespace: string, labels: Labels) => readonly string[];
-  /** The store keys of exactly the objects that lead there. */
+  /** The store keys of exactly the objects that have this target. */
   readonly leadingTo: (kind: LeadingKind, place: Place) => readonly string[];
 }
 
-/** Their selector is a list of labels. */
+/** The kinds whose selector is a plain map of labels. */
 type PlainlySelecting = 'Service' | 'ReplicationController';
 
 /** The selector of an object; undefined when it matches nothing. */
@@ -82,7 +83,7 @@ const placeTerm = (kind: KindId, place: Place): string => {
 function placesOf(kind: KindId, object: Stored<KindId>): readonly Place[] {
   if (kind === 'Service') {
     const { clusterIP = '', clusterIPs = [clusterIP] } = (object as Stored<'Service'>).spec ?? {};
-    // `None` is no address, and people may write one of IPv6 in several ways.
+    // `None` is not an address, and an IPv6 address can be written in several ways.
     return clusterIPs.flatMap((text) => {
       const address = canonicalAddress(text);
       return address === undefined ? [] : [{ address }];

@@ -1,4 +1,4 @@
-// Duties of federation cost nothing in a zone that is tied to no other.
+// Restricts a duty to federated zones, so that federation costs nothing in a standalone zone.
 
 import type { Store } from '../../../consensus/index.ts';
 import { charterKey } from '../../objects/federation/charter.ts';

@@ -1,4 +1,4 @@
-// The Services that the routes of Gateways lead to, and what is wrong with a reference to one. Pure.
+// Resolves the backendRefs of Gateway routes to Services, and reports invalid references. Pure.
 
 import type { ObjectView } from '../../objects.ts';
 import type { HttpBackend } from '../http-routes.ts';
@@ -8,7 +8,7 @@ import { mayRefer } from './reference-grants.ts';
 
 export interface FoundBackend {
   readonly backend: HttpBackend;
-  /** It speaks HTTP/2 without TLS. */
+  /** The backend speaks HTTP/2 without TLS (h2c). */
   readonly isHttp2: boolean;
 }
 

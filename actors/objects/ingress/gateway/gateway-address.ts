@@ -1,4 +1,4 @@
-// The addresses of a Gateway: those of the machines, or one of its own, to which a Service leads. Pure.
+// The addresses of a Gateway: those of the machines, or a dedicated address provided by a Service. Pure.
 //
 //   no pool of addresses    all Gateways share the machines' ports with Ingresses
 //   a pool                  each has a Service of type LoadBalancer, whose node ports the machines listen at
@@ -7,18 +7,18 @@ import type { Service } from 'kubernetes-types/core/v1.d.ts';
 import type { ObjectView } from '../../objects.ts';
 import type { Gateway } from './gateway-kinds.ts';
 
-/** Marks what belongs to a Gateway, as other implementations do. */
+/** Labels the objects that belong to a Gateway, as other implementations do. */
 export const GATEWAY_LABEL = 'gateway.networking.k8s.io/gateway-name';
 
 const NAME_LIMIT = 63;
 
-/** Undefined where no Service may have such a name. */
+/** Undefined if the result is not a valid Service name. */
 export function serviceNameOf({ metadata, spec }: Gateway): string | undefined {
   const name = `${metadata?.name}-${spec.gatewayClassName}`;
   return name.length > NAME_LIMIT || !/^[a-z][a-z0-9-]*[a-z0-9]$/.test(name) ? undefined : name;
 }
 
-/** The Service of a Gateway, if that has addresses of its own. */
+/** The Gateway's Service, if the Gateway has dedicated addresses. */
 export function serviceOf(
   gateway: Gateway,
   view: Pick<ObjectView, 'get'>,
@@ -29,11 +29,13 @@ export function serviceOf(
   return owners.some(({ uid }) => uid === gateway.metadata?.uid) ? found || undefined : undefined;
 }
 
-/** Where machines listen for a port of a Gateway; undefined while its Service does not have that port. */
+/** The port on which machines listen for a Gateway's port; undefined while its Service lacks that port. */
 export const placeOf = (service: Readonly<Service> | undefined, port: number): number | undefined =>
   service === undefined ? port : service.spec?.ports?.find((one) => one.port === port)?.nodePort;
 
-/** Whether a machine with these addresses serves the Gateway. One that names addresses is served at no others. */
+/**
+ * Whether a machine with these addresses serves the Gateway. A Gateway that lists addresses is served only at those.
+ */
 export function isServedAt(
   gateway: Gateway,
   view: Pick<ObjectView, 'get'>,

@@ -1,6 +1,6 @@
-// What of the Gateway API is served here, by the names that it has for its parts.
+// The supported features of the Gateway API, by their conformance names.
 
-/** Shown in the status of the GatewayClass, in the order that the API wants. Parts that are not named are not served. */
+/** Shown in the status of the GatewayClass, in the order that the API requires. Unlisted features are not supported. */
 export const GATEWAY_FEATURES: readonly string[] = [
   'GRPCRoute',
   'GRPCRouteNamedRouteRule',

@@ -1,4 +1,4 @@
-// The kinds of the Gateway API, as far as they are read here. Their definitions in the cluster check the rest.
+// The types of the Gateway API, limited to the fields that Skein reads. The CRDs in the cluster validate the rest.
 
 import type { LabelSelector } from 'kubernetes-types/meta/v1.d.ts';
 import type { CustomKind, KubernetesObject } from '../../../kinds/kinds.ts';
@@ -7,7 +7,7 @@ import type { ObjectView } from '../../objects.ts';
 
 export const GATEWAY_GROUP = 'gateway.networking.k8s.io';
 
-/** What `spec.controllerName` of our GatewayClasses says. */
+/** The `spec.controllerName` of Skein's GatewayClasses. */
 export const GATEWAY_CONTROLLER = 'skein.dev/gateway';
 
 export interface GatewayClass extends KubernetesObject {
@@ -19,7 +19,7 @@ export interface GatewayCondition extends Condition {
   observedGeneration?: number;
 }
 
-/** To an object, by default in the namespace of who refers. */
+/** A reference to an object, by default in the referrer's namespace. */
 export interface Reference {
   readonly group?: string;
   readonly kind?: string;
@@ -49,7 +49,7 @@ export interface Gateway extends KubernetesObject {
       readonly annotations?: Readonly<Record<string, string>>;
       readonly parametersRef?: Reference;
     };
-    /** Certificates of clients, and those that are shown to pods. */
+    /** Client certificate validation, and the certificates presented to backends. */
     readonly tls?: { readonly frontend?: object; readonly backend?: object };
   };
   readonly status?: object;
@@ -109,7 +109,7 @@ export interface RouteMatch {
   readonly path?: { readonly type?: string; readonly value?: string };
   readonly headers?: readonly HeaderMatch[];
   readonly queryParams?: readonly HeaderMatch[];
-  /** Of an HTTPRoute a word such as GET, of a GRPCRoute a service and its method. */
+  /** For an HTTPRoute, an HTTP method such as GET; for a GRPCRoute, a service and its method. */
   readonly method?:
     | string
     | { readonly type?: string; readonly service?: string; readonly method?: string };
@@ -124,7 +124,7 @@ export interface RouteRule {
   readonly timeouts?: { readonly request?: string; readonly backendRequest?: string };
 }
 
-/** A route of any kind. Those of streams have no matches and no filters. */
+/** A route of any kind. Stream routes have no matches and no filters. */
 export interface GatewayRoute extends KubernetesObject {
   readonly spec: {
     readonly parentRefs?: readonly ParentReference[];
@@ -165,7 +165,7 @@ interface GatewayTypes {
   ReferenceGrant: ReferenceGrant;
 }
 
-/** As the store names them. */
+/** The kinds' names in the store. */
 export const GATEWAY_KINDS: Readonly<Record<keyof GatewayTypes, CustomKind>> = {
   GatewayClass: `gatewayclasses.${GATEWAY_GROUP}`,
   Gateway: `gateways.${GATEWAY_GROUP}`,
@@ -179,7 +179,7 @@ export const GATEWAY_KINDS: Readonly<Record<keyof GatewayTypes, CustomKind>> = {
 export type RouteKind = 'HTTPRoute' | 'GRPCRoute' | 'TLSRoute' | 'TCPRoute';
 export const ROUTE_KINDS: readonly RouteKind[] = ['HTTPRoute', 'GRPCRoute', 'TLSRoute', 'TCPRoute'];
 
-/** None where the kind is not defined. */
+/** Empty if the kind's CRD is not installed. */
 export const listGateway = <K extends keyof GatewayTypes>(
   view: Pick<ObjectView, 'list'>,
   kind: K,
@@ -187,7 +187,7 @@ export const listGateway = <K extends keyof GatewayTypes>(
 ): readonly Readonly<GatewayTypes[K]>[] =>
   view.list(GATEWAY_KINDS[kind], namespace) as unknown as readonly Readonly<GatewayTypes[K]>[];
 
-/** Oldest first, which decides where two want the same. */
+/** Oldest first, because the oldest object wins a conflict. */
 export const byAge = (a: KubernetesObject, b: KubernetesObject): number =>
   ageOf(a) < ageOf(b) ? -1 : 1;
 export const sortByAge = <T>(items: readonly T[], objectOf: (item: T) => KubernetesObject): T[] =>

@@ -1,4 +1,4 @@
-// What becomes of each listener of a Gateway: whether it is served, with which certificates, or why not. Pure.
+// Evaluates each listener of a Gateway: whether it is served, with which certificates, or why not. Pure.
 
 import { SSH_PORT } from '../../routing/machine-ports.ts';
 import type { ObjectView } from '../../objects.ts';
@@ -20,7 +20,7 @@ import { mayRefer } from './reference-grants.ts';
 
 type View = Pick<ObjectView, 'get' | 'list'>;
 
-/** A reason of the Gateway API, and a sentence. */
+/** A Gateway API condition reason, with a message. */
 export interface Reason {
   readonly reason: string;
   readonly message: string;
@@ -28,11 +28,11 @@ export interface Reason {
 
 export interface JudgedListener {
   readonly listener: Listener;
-  /** Where machines listen for it. */
+  /** The port on which machines listen for this listener. */
   readonly door: Door;
-  /** The kinds of routes that it takes. */
+  /** The route kinds that the listener accepts. */
   readonly kinds: readonly RouteKind[];
-  /** Why it is not accepted, has a conflict, or refers to what is not there; absent where all is well. */
+  /** Why the listener is not accepted, is conflicted, or has unresolved references; each is absent if all is well. */
   readonly refusal?: Reason;
   readonly conflict?: Reason;
   readonly unresolved?: Reason;
@@ -48,7 +48,7 @@ export function isOurs({ spec }: Gateway, view: Pick<ObjectView, 'get'>): boolea
   return (found as unknown as GatewayClass | undefined)?.spec.controllerName === GATEWAY_CONTROLLER;
 }
 
-/** What listeners of a protocol are, and which routes they take. */
+/** For each protocol, the type of port and the route kinds that it accepts. */
 const PROTOCOLS: Readonly<
   Record<string, { readonly type: Door['type']; readonly kinds: readonly RouteKind[] }>
 > = {
@@ -61,7 +61,7 @@ const PROTOCOLS: Readonly<
 export const isProtocolServed = ({ protocol }: Listener): boolean =>
   Object.hasOwn(PROTOCOLS, protocol);
 
-/** TLS tells which host is meant before anything else, so both can share a port. */
+/** HTTPS and TLS listeners can share a port, because SNI names the host before anything else is sent. */
 const KINDRED: Readonly<Record<Door['type'], string>> = {
   http: 'HTTP',
   https: 'TLS',
@@ -83,13 +83,13 @@ export function listenersOf(
     const door = { port: port ?? listener.port, shown: listener.port, type };
     const judged = judge(gateway, listener, door, taken, view);
     if (port !== undefined || judged.refusal !== undefined) return judged;
-    // That port of the machines belongs to others.
+    // The machines' port of that number belongs to something else.
     const message = `Service ${service?.metadata?.name} does not have port ${listener.port} yet`;
     return { ...judged, refusal: { reason: 'Pending', message } };
   });
 }
 
-/** What a port is for, and whose it is. */
+/** A port's protocol and owner. */
 interface Taken {
   readonly type: Door['type'];
   readonly owner: string;
@@ -118,7 +118,7 @@ export function sharedPorts(view: View, claims: Claims): ReadonlyMap<number, Tak
     )
     .sort((a, b) => compareTickets(a.ticket, b.ticket));
   const usual = USUAL_DOORS.map(({ port, type }) => ({ port, type, owner: 'Ingresses' }));
-  // The first counts.
+  // The first entry for a port wins.
   return new Map([...usual, ...listeners].toReversed().map((one) => [one.port, one]));
 }
 
@@ -142,7 +142,7 @@ function judge(
   }
   const isOpened = protocol === 'HTTPS' || (protocol === 'TLS' && tls?.mode !== 'Passthrough');
   if (isOpened && gateway.spec.tls?.frontend !== undefined) {
-    // It would be open to those whom its owner wants to keep out.
+    // Ignoring the setting would admit clients that the owner wants to keep out.
     return refused('UnsupportedValue', 'certificates of clients are not checked here');
   }
   const asked = allowedRoutes?.kinds ?? served.map((kind) => ({ group: GATEWAY_GROUP, kind }));
@@ -175,7 +175,7 @@ function conflictOf(
   const { name, port, hostname = '' } = listener;
   const isKindred = (other: Door['type'] | undefined): boolean =>
     other === undefined || KINDRED[other] === KINDRED[type];
-  // One that is not served keeps nobody from its port: DNS has the same for UDP and TCP.
+  // A listener that is not served conflicts with no other: DNS uses the same port for UDP and TCP.
   const others = spec.listeners.filter(
     (one) => one.port === port && one.name !== name && isProtocolServed(one),
   );

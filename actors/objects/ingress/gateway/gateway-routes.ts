@@ -102,10 +102,10 @@ function attach(
   return [...attachments.values()];
 }
 
-/** Here a star stands for more than one label, too. */
+/** In the Gateway API, a wildcard also matches more than one label. */
 export const deepWildcard = (host: string): string => host.replace(/^\*\./, '**.');
 
-/** Where a route is served: at the hosts of its listener that no narrower listener has for itself. */
+/** Where a route is served: at the hosts of its listener that no more specific listener takes. */
 export function placesOf({ gateway, listener, hosts }: RouteAttachment): readonly HostPlace[] {
   const narrower = gateway.listeners.filter((other) => isNarrower(other, listener));
   return hosts
@@ -115,7 +115,7 @@ export function placesOf({ gateway, listener, hosts }: RouteAttachment): readonl
 
 const covers = (wide: string, host: string): boolean => wide === host || isBelow(host, wide);
 
-/** Whether a listener takes some hosts of another one of its port. */
+/** Whether a listener takes some of the hosts of another listener on the same port. */
 export const isNarrower = (one: JudgedListener, other: JudgedListener): boolean => {
   if (one.door.port !== other.door.port) return false;
   const [own = '', wide = ''] = [one.listener.hostname, other.listener.hostname];

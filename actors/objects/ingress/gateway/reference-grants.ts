@@ -1,4 +1,4 @@
-// Whether an object may refer to one in another namespace: only if somebody there grants it. Pure.
+// ReferenceGrants: an object may refer to another namespace only if that namespace grants it. Pure.
 
 import type { ObjectView } from '../../objects.ts';
 import { GATEWAY_GROUP, listGateway } from './gateway-kinds.ts';

@@ -1,4 +1,4 @@
-// What the filters of a route do, as settings. Pure.
+// Translates the filters of a Gateway route into route settings. Pure.
 
 import type { PathMatch } from '../http-routes.ts';
 import type { HeaderChange, PathChange, RouteSettings } from '../route-settings.ts';
@@ -96,7 +96,7 @@ const OTHERS: Readonly<Record<string, (filter: RouteFilter, path: PathMatch) => 
     const exposed = listed(cors.exposeHeaders);
     return {
       crossOrigin: {
-        // Here a star stands for more than one label. Who may send cookies is told his own name.
+        // Here a wildcard matches more than one label. If credentials are allowed, the request's origin is echoed.
         origins: allowOrigins.map((one) =>
           one === '*' && !withCredentials ? one : one.replaceAll('*', '**'),
         ),

@@ -1,4 +1,4 @@
-// To which listeners a route belongs, for which hosts, and why to no other. Pure.
+// Route attachment: which listeners a route attaches to, for which hosts, and why it attaches to no others. Pure.
 
 import { matchesLabels, selectorOf } from '../../../kinds/values/label-selectors.ts';
 import type { ObjectView } from '../../objects.ts';
@@ -14,7 +14,7 @@ import type {
 
 export interface Attachment {
   readonly listener: JudgedListener;
-  /** Empty for all hosts; `*.example.com` for any host below. */
+  /** Empty for all hosts; `*.example.com` for any subdomain. */
   readonly hosts: readonly string[];
 }
 
@@ -78,7 +78,7 @@ function takesFrom(
   return matchesLabels(selectorOf(selector), labels);
 }
 
-/** Those that both have; a star stands for one label or more. */
+/** The intersection of the listener's and the route's hostnames. A wildcard matches one or more labels. */
 export function sharedHosts(listener: string, route: readonly string[]): readonly string[] {
   if (listener === '') return route.length === 0 ? [''] : route;
   if (route.length === 0) return [listener];
@@ -88,6 +88,6 @@ export function sharedHosts(listener: string, route: readonly string[]): readonl
   });
 }
 
-/** Whether a wildcard stands for this host, or for this narrower wildcard. */
+/** Whether a wildcard matches this host, or this narrower wildcard. */
 export const isBelow = (host: string, wildcard: string): boolean =>
   wildcard.startsWith('*.') && host !== wildcard && host.endsWith(wildcard.slice(1));

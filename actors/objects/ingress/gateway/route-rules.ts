@@ -20,10 +20,10 @@ import type {
 import type { Reason } from './gateway-listeners.ts';
 import { filterSettings, hasLineBreak, withoutEndBreak } from './route-filters.ts';
 
-/** A route of a Gateway before it is known at which ports and hosts. */
+/** An HTTP route of a Gateway, before its ports and hosts are known. */
 export type Rule = Omit<HttpRoute, 'port' | 'host'>;
 
-/** Services that are treated alike. */
+/** Backends that are handled identically. */
 interface Group {
   readonly backends: readonly FoundBackend[];
   readonly filters: readonly RouteFilter[];
@@ -105,7 +105,7 @@ function readMatch(
   return { path, conditions, isUsable: isPath && isFilled && !hasLineBreak([path, conditions]) };
 }
 
-/** Requests for what is not there are answered with an error, and all others get their Service. */
+/** The share of requests for a missing backend gets an error response; all other requests reach their Service. */
 function groupsOf(
   { backendRefs = [] }: RouteRule,
   kind: RouteKind,
@@ -136,7 +136,7 @@ function settingsOf(
 ): RouteSettings {
   const { settings, problem } = filterSettings([...filters, ...group.filters], path);
   const isHttp2 = kind === 'GRPCRoute' || group.backends.some((one) => one.isHttp2);
-  // Who has nobody to ask has an error of his own, unless he answers himself.
+  // A rule without backends returns an error, unless it generates the response itself.
   const isLost = problem !== undefined || group.backends.length === 0;
   if (isLost && settings.redirect === undefined) return { answer: 500 };
   return {
@@ -153,7 +153,7 @@ function pathOf({ path }: RouteMatch): PathMatch {
   return { type: 'prefix', path: withoutEndSlashes(value) || '/' };
 }
 
-/** A call has the path /SERVICE/METHOD. */
+/** A gRPC call has the path /SERVICE/METHOD. */
 function callPath({ method }: RouteMatch): PathMatch {
   if (typeof method !== 'object') return { type: 'prefix', path: '/' };
   const { type = 'Exact', service, method: name } = method;
@@ -189,7 +189,7 @@ const conditionsOf = ({
 
 const UNITS: Readonly<Record<string, number>> = { h: 3_600, m: 60, s: 1, ms: 0.001 };
 
-/** `1m30s` and the like; zero is for ever. */
+/** Parses durations such as `1m30s`; zero means no timeout. */
 function timeoutOf(timeouts: RouteRule['timeouts']): Pick<RouteSettings, 'answerSeconds'> {
   const text = timeouts?.backendRequest ?? timeouts?.request ?? '';
   const parts = [...text.matchAll(/(\d+)(ms|[hms])/g)];

@@ -1,4 +1,4 @@
-// Tells from when until when the certificates of users' servers are good, as each call sees them.
+// Reports the validity period of the certificates that users' servers present on each call.
 
 import type { TLSSocket } from 'node:tls';
 
@@ -8,7 +8,7 @@ export interface CertificateLife {
   readonly untilMs: number;
 }
 
-/** `server` is `HOST:PORT`. The life is undefined for a certificate that has ended. */
+/** `server` is `HOST:PORT`. The validity period is undefined for an expired certificate. */
 export type SawCertificate = (server: string, life: CertificateLife | undefined) => void;
 
 /** The server of a URL as `HOST:PORT`. */
@@ -16,7 +16,7 @@ export const serverAt = ({ hostname, port }: URL): string => `${hostname}:${port
 
 const ENDED = 'CERT_HAS_EXPIRED';
 
-/** Looks at the server's certificate as soon as the connection is made, or fails. */
+/** Inspects the server's certificate as soon as the connection is established, or fails. */
 export function watchCertificate(
   connection: TLSSocket,
   server: string,

@@ -1,4 +1,4 @@
-// How a peer calls the API server of a user that an APIService names.
+// How a peer calls the extension API server that an APIService names.
 
 import type { APIService } from '../../../kinds/apiregistration/api-service-fields.ts';
 import type { Requester } from '../../../kinds/kind-definition.ts';
@@ -17,7 +17,7 @@ export function placeOfServer({ spec }: Readonly<APIService>): ServicePlace | un
   return { namespace, name, port };
 }
 
-/** What the server must answer to a GET. */
+/** The discovery path, on which the server must answer a GET. */
 export const discoveryPath = ({ spec }: Readonly<APIService>): string => {
   const { group = '', version = '' } = spec ?? {};
   return group === '' ? `/api/${version}` : `/apis/${group}/${version}`;
@@ -37,17 +37,17 @@ export function tlsOfServer(
   };
 }
 
-/** A header's value may have any bytes, but Node takes them only as letters of Latin-1. */
+/** A header value may contain any bytes, but Node accepts them only as Latin-1 characters. */
 const bytes = (text: string): string => Buffer.from(text).toString('latin1');
 
-/** A key may have signs that are not allowed in the name of a header. */
+/** A key may contain characters that are not allowed in a header name. */
 const escapedKey = (key: string): string =>
   bytes(key).replace(
     /[^!#$&'*+\-.0-9A-Z^_`a-z|~]/g,
     (sign) => `%${sign.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')}`,
   );
 
-/** Tells the server who asks. Nobody else may set these headers. */
+/** The headers that identify the requesting user to the server. Clients must not be able to set them. */
 export const identityHeaders = ({
   name,
   uid = '',
@@ -65,13 +65,15 @@ export const identityHeaders = ({
   ),
 });
 
-/** In whose name peers ask a server for themselves. */
+/** The identity under which peers make their own requests to a server. */
 export const AGGREGATOR: Requester = {
   name: 'system:kube-aggregator',
   groups: ['system:masters'],
 };
 
-/** A GET for JSON that a peer needs itself. Undefined for a group and version that are served here. */
+/**
+ * A GET request for JSON that a peer makes on its own behalf. Undefined for a group and version that are served here.
+ */
 export function questionToServer(
   view: Pick<ObjectView, 'get'>,
   server: Readonly<APIService>,

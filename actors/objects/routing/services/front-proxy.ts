@@ -1,5 +1,5 @@
-// The Secret with the keys that peers show to API servers of users. Like every Secret it is sealed, and each peer that
-// can open Secrets has it.
+// The Secret with the front-proxy client certificate that peers present to extension API servers. Like every Secret it
+// is sealed, and every peer that can open Secrets has it.
 
 import type { Secret } from 'kubernetes-types/core/v1.d.ts';
 import type { ObjectView } from '../../objects.ts';
@@ -30,6 +30,6 @@ export function frontProxyClient(view: Pick<ObjectView, 'get'>): {
   return { cert: plain(data?.['tls.crt']), key: plain(data?.['tls.key']) };
 }
 
-/** The authority (PEM) that signs such certificates. */
+/** The certificate authority (PEM) that signs front-proxy client certificates. */
 export const frontProxyAuthority = (view: Pick<ObjectView, 'get'>): string | undefined =>
   plain(frontProxySecret(view)?.data?.['ca.crt']);

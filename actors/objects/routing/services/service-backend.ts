@@ -1,4 +1,4 @@
-// Finds a pod that answers for a port of a Service, for peers that call servers in the cluster. Pure.
+// Finds a backend pod for a Service port, for peers that call servers in the cluster. Pure.
 
 import type { Random } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
@@ -17,7 +17,7 @@ export interface Backend {
   readonly port: number;
 }
 
-/** Why nobody answers: the reason is that of Kubernetes' conditions. */
+/** Why there is no backend, with the reason that Kubernetes uses in conditions. */
 export interface BackendProblem {
   readonly reason:
     | 'ServiceNotFound'
@@ -67,7 +67,7 @@ export function backendsOf(
   return { reason: 'MissingEndpoints', message };
 }
 
-/** One of them by chance. */
+/** Chooses a ready backend at random. */
 export function chooseBackend(
   view: Pick<ObjectView, 'get' | 'listSelected'>,
   place: ServicePlace,

@@ -1,4 +1,4 @@
-// Asks web servers in the cluster over TLS: by Service, through the mesh, without DNS or addresses of the cluster.
+// An HTTPS client for servers in the cluster: connects by Service through the mesh, without DNS or cluster IPs.
 
 import { request as askHttp } from 'node:http';
 import type { OutgoingHttpHeaders } from 'node:http';
@@ -14,13 +14,15 @@ import type { SawCertificate } from './certificate-validity.ts';
 import { chooseBackend } from './service-backend.ts';
 import type { ServicePlace } from './service-backend.ts';
 
-/** How a server proves who it is, and how the caller does. */
+/** The TLS options that authenticate the server and the client. */
 export interface ServiceTls {
   /** The name that the server's certificate must have: NAME.NAMESPACE.svc. */
   readonly servername: string;
-  /** Its certificate (PEM), or authorities that may have signed it. Default: those that Node knows. */
+  /**
+   * The server's certificate (PEM), or the authorities that may have signed it. Default: Node's built-in authorities.
+   */
   readonly ca?: string | undefined;
-  /** False to take any certificate. */
+  /** False to accept any certificate. */
   readonly rejectUnauthorized?: boolean;
   /** The caller's certificate and key (PEM). */
   readonly cert?: string | undefined;
@@ -30,7 +32,7 @@ export interface ServiceTls {
 export const serviceHost = ({ namespace, name }: Pick<ServicePlace, 'namespace' | 'name'>) =>
   `${name}.${namespace}.svc`;
 
-/** Speaks TLS over an open connection. Both end together. */
+/** Starts TLS over an open connection. Closing either closes the other. */
 export function secured(plain: Duplex, tls: ServiceTls): TLSSocket {
   const connection = connectTls({ socket: plain, ...tls, ...trusting(tls.ca) });
   connection.on('error', () => undefined);
@@ -42,11 +44,11 @@ export interface ServiceQuestion {
   readonly service: ServicePlace;
   readonly tls: ServiceTls;
   readonly method?: 'GET' | 'POST';
-  /** With the query. */
+  /** Includes the query string. */
   readonly path: string;
   readonly headers?: OutgoingHttpHeaders;
   readonly body?: string;
-  /** For the whole answer. */
+  /** The timeout for the whole response. */
   readonly timeoutMs: number;
   readonly answerLimitBytes: number;
 }

@@ -1,4 +1,4 @@
-// A Secret that was read without its key: it has names and labels, and no data.
+// A closed Secret: one that was read without its encryption key. It has its name and labels, but no data.
 
 import { SkeinError } from '../../../../runtime/index.ts';
 

@@ -1,4 +1,4 @@
-// A store in which Secrets are sealed: whoever reads and writes through it sees them open.
+// A store wrapper that encrypts (seals) Secrets at rest. Readers and writers see them decrypted (open).
 //
 //   writers --> sealed --> log, snapshots, other replicas --> opened when their value is read --> readers
 //
@@ -23,7 +23,7 @@ import type { SecretKey } from './secret-cipher.ts';
 
 export interface SecretKeys {
   readonly find: (id: string) => SecretKey | undefined;
-  /** The key for what is written now; `plain` while the zone does not seal yet. Errors: unavailable. */
+  /** The key for new writes; `plain` while the zone does not seal Secrets yet. Errors: unavailable. */
   readonly newest: () => Promise<Result<SecretKey | 'plain'>>;
 }
 
@@ -34,7 +34,7 @@ const isSecret = (key: string): boolean => key.startsWith(SECRETS_PREFIX);
 const hasSecrets = (from: string, end: string): boolean =>
   from < SECRETS_END && end > SECRETS_PREFIX;
 
-/** Its value is opened whenever it is read. Without the key it stays as it is, with the field `sealed`. */
+/** Decrypts its value on every read. Without the key, the value stays as stored, with the field `sealed`. */
 class OpenedKeyValue implements KeyValue {
   readonly key: string;
   readonly createRevision: number;
@@ -59,7 +59,7 @@ class OpenedKeyValue implements KeyValue {
   }
 }
 
-/** The text of an object as its author wrote it, or what is stored if it is sealed and its key is not here. */
+/** The plaintext of an object, or the stored text if it is sealed and its key is not available. */
 export function openedText(text: string, at: string, keys: Pick<SecretKeys, 'find'>): string {
   const id = isSecret(at) ? sealedWith(text) : undefined;
   const key = id === undefined ? undefined : keys.find(id);
@@ -69,7 +69,7 @@ export function openedText(text: string, at: string, keys: Pick<SecretKeys, 'fin
 const isSecretPut = (one: Operation): one is Extract<Operation, { readonly type: 'put' }> =>
   one.type === 'put' && isSecret(one.key);
 
-/** The writes of a proposal as their author meant them, for whoever judges it. */
+/** The writes of a proposal in plaintext, for the write guard. */
 export function openedTransaction(
   transaction: Transaction,
   keys: Pick<SecretKeys, 'find'>,
@@ -112,7 +112,7 @@ export function createSealingStore(store: Store, keys: SecretKeys): Store {
     const all: Operation[] = [];
     for (const one of operations) {
       if (!isSecretPut(one)) all.push(one);
-      // It was read without its key. Written so, its data would be lost.
+      // The Secret was read without its key. Writing it back like this would lose its data.
       else if (sealedWith(one.value) !== undefined) return failed(closed());
       else all.push(key === 'plain' ? one : { ...one, value: sealSecret(one.value, one.key, key) });
     }

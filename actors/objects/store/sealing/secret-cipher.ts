@@ -1,4 +1,4 @@
-// Seals the text of a Secret, and opens it: an adapter over Node's cryptography.
+// Encrypts (seals) and decrypts (opens) the text of a Secret: an adapter over Node's cryptography.
 //
 //   {"kind":"Secret","apiVersion":"v1","metadata":{…},"sealed":"KEY.BASE64"}     BASE64: salt (16) | packing, text | tag (16)
 //
@@ -20,7 +20,9 @@ const KEY_BYTES = 32;
 const SALT_BYTES = 16;
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
-/** Longer texts are packed. Their data is base64 already, and would not fit into the log as base64 once more. */
+/**
+ * Longer texts are compressed. Their data is base64 already, and would not fit into the Raft log if encoded once more.
+ */
 const PACKED_FROM_LENGTH = 4_096;
 const PLAIN = Buffer.of(0);
 const PACKED = Buffer.of(1);
@@ -53,7 +55,9 @@ export function sealSecret(text: string, at: string, secretKey: SecretKey): stri
   return `${start.slice(0, -1)}${MARK}${secretKey.id}.${bytes.toString('base64')}"}`;
 }
 
-/** What everybody may know. Annotations are left out, since kubectl keeps a copy of the whole object there. */
+/**
+ * The fields that stay in plaintext. Annotations are left out, since kubectl keeps a copy of the whole object there.
+ */
 function shownOf({ kind, apiVersion, metadata = {} }: Secret): Secret {
   const { annotations: _annotations, managedFields: _fields, ...shown } = metadata;
   return { kind: kind!, apiVersion: apiVersion!, metadata: shown };
@@ -67,7 +71,7 @@ export function sealedWith(text: string): string | undefined {
   return text.slice(from, text.indexOf('.', from));
 }
 
-/** Throws for a text that was changed, or sealed for another place. */
+/** Throws for a text that was tampered with, or sealed for another store key. */
 export function openSecret(text: string, at: string, secretKey: SecretKey): string {
   const from = text.lastIndexOf(MARK) + MARK.length + secretKey.id.length + 1;
   const bytes = Buffer.from(text.slice(from, -2), 'base64');

@@ -1,4 +1,4 @@
-// One try to change the charter: the answers of zones in, the next step out. Pure.
+// One CASPaxos round on the charter, as a state machine: takes the zones' responses and returns the next step. Pure.
 //
 //   prepare --most promised--> accept --most accepted--> decided
 //      |                          |
@@ -19,24 +19,27 @@ import { isAfter } from './vote.ts';
 import type { Accepted, Ballot, Proposal, VoteAnswer, VoteRequest } from './vote.ts';
 
 export interface Round {
-  /** The zone that wants the change. */
+  /** The proposing zone. */
   readonly self: string;
   readonly ballot: Ballot;
-  /** The newest decided charter that it knows. */
+  /** The newest decided charter that the proposer knows. */
   readonly base: Charter;
   readonly next: (base: Charter) => Result<NextCharter>;
-  /** Set once most have promised. */
+  /** Set once a quorum has promised. */
   readonly proposal?: Proposal & { readonly isWish: boolean };
-  /** Those to the present request, by zone. */
+  /** The responses to the current request, by zone. */
   readonly answers: ReadonlyMap<string, VoteAnswer>;
 }
 
 export type Step =
   | { readonly type: 'wait' }
-  /** Asks all zones. First this zone stops to be the home of what it gives away, whatever becomes of the change. */
+  /**
+   * Send the request to all zones. First this zone stops acting as the home zone of the namespaces in `gives`, whatever
+   * the outcome of the change.
+   */
   | { readonly type: 'ask'; readonly request: VoteRequest; readonly gives: readonly string[] }
   | { readonly type: 'decided'; readonly charter: Charter; readonly isWish: boolean }
-  /** Others were faster. `known` is a newer charter, and a later try needs a ballot above `above`. */
+  /** Another proposer was faster. `known` is a newer charter, and the retry needs a ballot higher than `above`. */
   | { readonly type: 'again'; readonly known?: Charter; readonly above: number }
   | { readonly type: 'refused'; readonly error: SkeinError };
 
@@ -53,7 +56,7 @@ export function beginRound(parts: Omit<Round, 'answers' | 'proposal'>): Heard {
   ];
 }
 
-/** An answer to the request of this phase; later ones of an earlier phase are not to be told. */
+/** Handles a response to the current phase's request. The caller must drop late responses to an earlier phase. */
 export function hear(round: Round, zone: string, answer: VoteAnswer): Heard {
   const above = round.ballot.counter;
   if (answer.type === 'outbid') {
@@ -64,7 +67,7 @@ export function hear(round: Round, zone: string, answer: VoteAnswer): Heard {
   return round.proposal === undefined ? promised(heard) : accepted(heard, round.proposal);
 }
 
-/** Somebody may have finished this very change. */
+/** Handles a newer decided charter, which may be this very proposal, completed by another zone. */
 function caughtUp({ proposal, ballot }: Round, known: Charter): Step {
   return proposal !== undefined && isDeepStrictEqual(proposal.charter, known)
     ? { type: 'decided', charter: known, isWish: proposal.isWish }
@@ -78,7 +81,8 @@ function promised(round: Round): Heard {
   const { base, self, answers } = round;
   const said = whoSaid(round, 'promised');
   const found = leftOver(base, [...answers.values()]);
-  // What few have accepted may be refused for ever, such as a home that is heard again. Only all answers tell.
+  // A proposal that a minority accepted may be refused forever, such as a failover from a zone that is reachable again.
+  // Only the responses of all voters show that.
   if (found !== undefined && !votersOf(found.charter).every((zone) => answers.has(zone))) {
     return [round, WAIT];
   }
@@ -89,7 +93,7 @@ function promised(round: Round): Heard {
   }
   const next = left === undefined ? round.next(base) : ok({ charter: left.charter, isWish: false });
   if (!next.ok) return [round, { type: 'refused', error: next.error }];
-  // Accepted by too few, it would hold up every later change until its voters answer.
+  // If only a minority accepted the proposal, it would block every later change until its voters respond.
   if (!isQuorum(next.value.charter, said)) return [round, stuck(round, next.value.charter)];
   const proposal = { by: left?.by ?? self, ...next.value };
   const { by, charter } = proposal;
@@ -101,7 +105,7 @@ function promised(round: Round): Heard {
   ];
 }
 
-/** The last charter that was accepted somewhere, and is not known to be decided. */
+/** The latest charter that some zone has accepted and that is not known to be decided. */
 function leftOver(base: Charter, answers: readonly VoteAnswer[]): Accepted | undefined {
   let newest: Accepted | undefined;
   for (const answer of answers) {
@@ -116,7 +120,7 @@ const votersOf = ({ voters, votersBefore = [] }: Electorate): readonly string[] 
   ...new Set([...voters, ...votersBefore]),
 ];
 
-/** Whoever has promised something later without having accepted it never will. */
+/** A zone that has promised a higher ballot without accepting this charter will never accept it. */
 function mayBeDecided(charter: Charter, answers: Round['answers']): boolean {
   const possible = votersOf(charter).filter((zone) => {
     const answer = answers.get(zone);
@@ -130,7 +134,7 @@ function accepted(round: Round, { charter, isWish }: NextCharter): Heard {
   return [round, isDecided ? { type: 'decided', charter, isWish } : stuck(round, charter)];
 }
 
-/** Waits while there may still be enough answers. */
+/** Keeps waiting while a quorum is still possible. */
 function stuck(round: Round, electorate: Electorate): Step {
   const no = whoSaid(round, 'unable', 'heard');
   const voters = votersOf(electorate);

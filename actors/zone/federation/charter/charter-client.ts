@@ -1,4 +1,5 @@
-// Changes the charter: asks all zones in rounds until most voting ones agree, and writes the decision to this log.
+// The CASPaxos proposer for the charter: runs rounds until a majority of voting zones agrees, then writes the decision
+// to this zone's store.
 
 import { isDeepStrictEqual } from 'node:util';
 import { speaks } from '../../../../consensus/index.ts';
@@ -24,15 +25,17 @@ import { recovering } from './recovery.ts';
 import { blankVote, unchanged, voteKey, voteOf } from './vote.ts';
 import type { VoteAnswer, VoteRequest } from './vote.ts';
 
-/** The zone's own log answers within this time, or it has no quorum. */
+/** If this zone's store does not respond within this time, the zone has no quorum. */
 const LOG_MS = 3_500;
-/** Others may change the charter at the same time: so often it is tried again, after up to this time and ever more. */
+/**
+ * Other zones may change the charter concurrently. A change is retried this many times, with a growing random backoff.
+ */
 const TRIES_LIMIT = 30;
 const PAUSE_MS = 50;
 const PAUSE_LIMIT_MS = 2_000;
-/** So long the next home of a namespace may follow the last one, once that takes no more writes. */
+/** How long a namespace's next home zone gets to catch up after the old home zone has stopped accepting writes. */
 const LAST_WRITES_MS = 1_000;
-/** Changes that wait for their turn at this peer. */
+/** The maximum number of changes queued at this peer. */
 const WAITING_LIMIT = 1_000;
 
 export interface DeskParts {
@@ -40,12 +43,12 @@ export interface DeskParts {
   readonly ties: Pick<Ties, 'open' | 'handle'>;
   readonly clock: Clock;
   readonly random: Random;
-  /** How this zone appears in a charter that it founds. */
+  /** This zone's name in a charter that it creates. */
   readonly name: string;
   readonly entry: () => Result<ZoneEntry>;
 }
 
-/** Every peer has one, and answers other zones through it. */
+/** Every peer has a charter client, which also answers the requests of other zones. */
 export function createCharterDesk(parts: DeskParts): CharterDesk {
   const { store, ties, clock, random } = parts;
   const { view } = store;
@@ -56,7 +59,7 @@ export function createCharterDesk(parts: DeskParts): CharterDesk {
   const ask = (zone: string, request: VoteRequest): Promise<VoteAnswer> =>
     zone === ownZone(view) ? answers.vote(request) : talk.vote(zone, request);
 
-  /** Writes unless something changed since; false then. */
+  /** Commits the transaction. Resolves with false if a comparison fails. */
   const write = async (compare: readonly Compare[], success: readonly Operation[]) => {
     const written = await store.transact({ compare, success });
     return written.ok ? ok(written.value.succeeded) : written;
@@ -79,7 +82,7 @@ export function createCharterDesk(parts: DeskParts): CharterDesk {
     );
   };
 
-  /** One round with all zones; resolves with the step that ends it, and what it came to. */
+  /** Runs one round with all zones. Resolves with the round's final state and the step that ended it. */
   const runRound = (parts: Parameters<typeof beginRound>[0]): Promise<readonly [Round, Step]> =>
     new Promise((settle) => {
       let current: Round;
@@ -87,7 +90,7 @@ export function createCharterDesk(parts: DeskParts): CharterDesk {
         const { proposal } = round;
         for (const zone of Object.keys(round.base.zones)) {
           void ask(zone, request).then((answer) => {
-            // The answers to an earlier request come too late.
+            // Ignore late responses to an earlier phase.
             if (current.proposal === proposal) take(hear(current, zone, answer));
           });
         }
@@ -100,7 +103,7 @@ export function createCharterDesk(parts: DeskParts): CharterDesk {
         const { compare, success } = giving(view, round.base, step.gives);
         const giveUp = async (): Promise<Result<boolean>> => {
           const written = await write(compare, success);
-          // Nothing is written there any more, and the next home gets what was written last.
+          // The namespaces accept no more writes here. Let the next home zone mirror the last ones.
           if (written.ok && written.value) await wait(clock, LAST_WRITES_MS);
           return written;
         };
@@ -120,7 +123,7 @@ export function createCharterDesk(parts: DeskParts): CharterDesk {
     return failed(new SkeinError('unavailable', sentence));
   };
 
-  /** Also those that are tied no more. */
+  /** Announces a decided charter, also to the zones that it removes. */
   const tell = (base: Charter, charter: Charter): void => {
     for (const zone of Object.keys({ ...base.zones, ...charter.zones })) {
       if (zone !== ownZone(view)) void talk.vote(zone, { type: 'learn', charter });
@@ -129,7 +132,7 @@ export function createCharterDesk(parts: DeskParts): CharterDesk {
 
   const changeNow = async (wish: Wish): Promise<Result<Charter>> => {
     let above = 0;
-    /** What was proposed, and may have been finished by another zone. */
+    /** The proposed charter, which another zone may have completed. */
     let ours: Charter | undefined;
     for (let tries = 0; tries < TRIES_LIMIT; tries++) {
       const ready = await isReady();
@@ -171,7 +174,7 @@ export function createCharterDesk(parts: DeskParts): CharterDesk {
     return failed(new SkeinError('unsupported', sentence));
   };
 
-  /** Changes of one peer wait for each other, since they would only outbid each other. */
+  /** A peer runs its changes one at a time, since concurrent ones would only outbid each other. */
   let last: Promise<unknown> = Promise.resolve();
   let waiting = 0;
   const inTurn = <T>(work: () => Promise<Result<T>>): Promise<Result<T>> => {
@@ -195,7 +198,7 @@ export function createCharterDesk(parts: DeskParts): CharterDesk {
     for (let races = 0; races < TRIES_LIMIT; races++) {
       const ready = await isReady();
       if (!ready.ok) return ready;
-      // The others may have told this zone of it before.
+      // The other zones may already have sent this charter to this zone.
       const [known, name] = [charterOf(view), ownZone(view)];
       if (name === self && isDeepStrictEqual(known, charter)) return ok(undefined);
       const why = refuseAdoption(known, name, charter, self);
@@ -225,7 +228,7 @@ export function createCharterDesk(parts: DeskParts): CharterDesk {
       if (known === undefined || self === undefined || !Object.hasOwn(known.zones, self)) {
         return failed(new SkeinError('conflict', 'this zone is tied to no other'));
       }
-      // Whoever still can decide with the others must not part from them.
+      // A zone that can still reach a quorum of zones must not diverge from them.
       const alive = new SkeinError(
         'conflict',
         'most voting zones answer, so nothing is lost. To take a lost zone out: skein zones remove NAME',
@@ -245,7 +248,7 @@ export function createCharterDesk(parts: DeskParts): CharterDesk {
         tell(known, charter);
         return ok(charter);
       }
-      // The vote that was asked for just now is written, too.
+      // Wait until the vote that was just requested has been written too.
       await wait(clock, PAUSE_MS);
     }
     return failed(new SkeinError('conflict', 'the charter was changed meanwhile: ask again'));
@@ -277,7 +280,10 @@ const removed = (self: string): SkeinError =>
     `the other zones have removed ${self}: join them again with skein zones join`,
   );
 
-/** A zone gives a charter up that has nobody else in it, that it was removed from, or that parted from the other one. */
+/**
+ * A zone may replace its charter only if it is alone in it, was removed from it, or has diverged from the other
+ * charter.
+ */
 function refuseAdoption(
   known: Charter | undefined,
   name: string | undefined,
@@ -289,7 +295,7 @@ function refuseAdoption(
   }
   const others = Object.keys(known?.zones ?? {}).filter((zone) => zone !== name);
   const isMember = known !== undefined && name !== undefined && Object.hasOwn(known.zones, name);
-  // It was removed while it was away, and is let in again.
+  // This zone was removed while it was unreachable, and is joining again.
   const isBack =
     compareCharters(known ?? charter, charter) === 'newer' &&
     others.some((zone) => charter.zones[zone]?.cluster === known?.zones[zone]?.cluster);

@@ -1,4 +1,4 @@
-// This zone's part in the charter, held by one peer at a time.
+// The charter duty: maintains zone leases and repairs the charter.
 //
 //   every 8 s   has its lease renewed by each other zone, and tells whether most voting ones confirm it
 //   always      notes whose lease has ended here, and sees to it that the charter gets better
@@ -38,10 +38,10 @@ import type { LeaseAnswer, Watch } from './zone-lease.ts';
 
 const LOOK_MS = 2_000;
 const LOG_MS = 3_500;
-/** What is wrong with the charter lasts this long before it is changed, and longer for each zone that is asked first. */
+/** How long a defect in the charter must last before this zone repairs it. Zones of later rank wait longer. */
 const CALM_MS = 4_000;
 const RANK_MS = 6_000;
-/** After a try the next one waits, each time twice as long. */
+/** The backoff after a repair attempt. It doubles each time. */
 const REST_MS = 2_000;
 const REST_LIMIT_MS = 60_000;
 
@@ -70,13 +70,13 @@ type CharterMessage =
 interface CharterState extends CharterDutyArguments {
   readonly answers: CharterAnswers;
   readonly talk: CharterTalk;
-  /** Until when the lease at each zone surely holds. */
+  /** The time until which this zone's lease is guaranteed, by granting zone. */
   readonly held: ReadonlyMap<string, number>;
   readonly watch: Watch | undefined;
   readonly isWriting: boolean;
-  /** The charter under which newer ones were asked for that other zones are said to know. */
+  /** The charter version at which this zone last asked for the newer charters that other zones reportedly know. */
   readonly aheadVersion: number;
-  /** Since when the charter could be better. */
+  /** Since when the charter has needed a repair. */
   readonly flawedSinceMs: number | undefined;
   readonly isChanging: boolean;
   readonly failures: number;
@@ -91,7 +91,7 @@ const NOTHING = failed(atRest);
 const TOO_FEW = failed(new SkeinError('unavailable', 'too few voting zones answer'));
 const LOOK: CharterMessage = { type: 'look' };
 
-/** The charter that ties this zone to others; undefined without any. */
+/** The charter that federates this zone; undefined if there are no other zones. */
 function tied({ view }: Pick<Store, 'view'>) {
   const [charter, self] = [charterOf(view), ownZone(view)];
   if (charter === undefined || self === undefined || !speaks(view, 'zones')) return undefined;
@@ -99,7 +99,7 @@ function tied({ view }: Pick<Store, 'view'>) {
   return isTied ? { charter, self } : undefined;
 }
 
-/** This zone's own vote counts like the others': after a quorum of its peers was asked. */
+/** This zone's own vote counts like any other: only after a quorum of its peers has confirmed the read. */
 async function ownLease({ view, barrier }: Store, known: Charter): Promise<Result<LeaseAnswer>> {
   const current = await barrier(LOG_MS);
   if (!current.ok) return current;
@@ -132,7 +132,7 @@ function renewed(
   if (!outcome.ok || charter === undefined) return look(state, ctx);
   const { known, newest } = outcome.value;
   if (known !== undefined) {
-    // It counts once this zone knows what the other one knows.
+    // The lease counts only once this zone has learned the other zone's charter.
     ctx.run(
       () => answers.vote({ type: 'learn', charter: known }),
       () => ({ ...message, outcome: ok({ newest }) }),
@@ -150,7 +150,7 @@ function renewed(
   return look({ ...state, held }, ctx);
 }
 
-/** What this zone has to write down now; one thing at a time. */
+/** The next transaction that this zone has to write. They are written one at a time. */
 function dueNote(state: CharterState, watch: Watch, { clock }: CharterContext) {
   const { view } = state.store;
   const put = { type: 'put', key: confirmedKey, value: '' } as const;
@@ -173,7 +173,7 @@ function look(before: CharterState, ctx: CharterContext): CharterState {
   const { store, fence, ties } = before;
   const at = tied(store);
   if (at === undefined) {
-    // Nobody takes the duty before there are other zones again.
+    // No peer takes the duty until there are other zones again.
     ctx.stop(ctx.self);
     return before;
   }
@@ -204,7 +204,7 @@ function look(before: CharterState, ctx: CharterContext): CharterState {
   return better({ ...state, aheadVersion: charter.version }, at, ctx);
 }
 
-/** Zones take turns to change the charter, so that they do not outbid each other. */
+/** Zones take turns to repair the charter, so that they do not outbid each other. */
 function better(
   state: CharterState,
   { charter, self }: { readonly charter: Charter; readonly self: string },
@@ -245,16 +245,16 @@ async function changeForBetter(
     }),
   );
   const wish = (charter: Charter): Result<Charter> => {
-    // Only who has just answered is given a vote.
+    // Only a zone that has just responded is given a vote.
     const sights = { ...sightsIn(view, clock.wallMs()), heard: new Set(followed.keys()) };
     const next = bettered(charter, sights, { followed });
     if (next !== undefined) return ok(next);
-    // What few accepted and nobody will is put out of the world by the same charter once more.
+    // Proposing the unchanged charter clears a proposal that a minority accepted and no other zone will accept.
     return isUnfinished(view) ? ok(charter) : NOTHING;
   };
   const known = charterOf(view);
   if (known === undefined || (!isUnfinished(view) && !wish(known).ok)) return NOTHING;
-  // To ask for votes is written down, and in vain here.
+  // Requesting votes costs a write, which is wasted without a quorum of zones.
   const hasQuorum = isQuorum(electorateAfter(known), new Set(followed.keys()));
   return hasQuorum ? desk.change(wish) : TOO_FEW;
 }
@@ -310,7 +310,7 @@ const charterActor: Actor<CharterMessage, CharterState, CharterDutyArguments> = 
       case 'written': {
         const { outcome } = message;
         const next = { ...state, isWriting: false };
-        // Without a quorum there is nothing to write before the next look.
+        // Without a quorum, do not try another write before the next check.
         return outcome.ok && outcome.value.succeeded ? look(next, ctx) : next;
       }
       case 'bettered':

@@ -1,4 +1,4 @@
-// What zones say to each other about the charter, over the service `vote` of their ties.
+// The charter protocol between zones, carried by the `vote` service of their federation links.
 
 import { z } from 'zod';
 import { answerZone, askZone } from '../../../../mesh/index.ts';
@@ -11,7 +11,7 @@ import type { Stamp } from './lineage.ts';
 import type { VoteAnswer, VoteRequest } from './vote.ts';
 import type { LeaseAnswer } from './zone-lease.ts';
 
-/** Another zone answers within this time, or counts as silent. */
+/** A zone that does not respond within this time counts as unreachable. */
 const ANSWER_MS = 5_000;
 
 const ballot = z.object({ counter: z.number().int().min(0), id: z.string().max(100) });
@@ -28,9 +28,9 @@ const question = z.discriminatedUnion('type', [
   z.object({ type: z.literal('prepare'), ballot, base: stamp }),
   z.object({ type: z.literal('accept'), ballot, base: charterSchema, ...proposal }),
   z.object({ type: z.literal('learn'), charter: charterSchema }),
-  /** Renews the lease of the zone that asks. */
+  /** Renews the lease of the requesting zone. */
   z.object({ type: z.literal('lease'), holder: stamp }),
-  /** How far the asked zone has followed each home. */
+  /** Asks how far the receiving zone has mirrored each home zone. */
   z.object({ type: z.literal('followed') }),
 ]);
 
@@ -53,9 +53,9 @@ const followed = z.record(
   z.object({ epoch: z.number(), revision: z.number(), namespaces: z.array(z.string()) }),
 );
 
-/** Asks other zones. */
+/** Sends charter requests to other zones. */
 export interface CharterTalk {
-  /** A zone that does not answer is `unable`. */
+  /** A zone that does not respond counts as `unable`. */
   readonly vote: (zone: string, request: VoteRequest) => Promise<VoteAnswer>;
   readonly renew: (zone: string, holder: Stamp) => Promise<Result<LeaseAnswer>>;
   readonly followed: (zone: string) => Promise<Result<Followed>>;
@@ -77,7 +77,7 @@ export function createCharterTalk(ties: Pick<Ties, 'open'>, clock: Clock): Chart
   };
 }
 
-/** Lets this peer answer for its zone. */
+/** Registers this peer to answer charter requests on behalf of its zone. */
 export function answerOthers(ties: Pick<Ties, 'handle'>, answers: CharterAnswers): void {
   const answerTo = async (from: string, header: unknown): Promise<unknown> => {
     const read = question.safeParse(header);

@@ -1,4 +1,4 @@
-// Answers for this zone, at any of its peers: votes on charters, leases of other zones, and how far it follows homes.
+// The charter server, on every peer: votes for this zone, renews other zones' leases, and reports mirroring progress.
 
 import { prefixEnd } from '../../../../consensus/index.ts';
 import type { Store } from '../../../../consensus/index.ts';
@@ -13,14 +13,14 @@ import type { VoteAnswer, VoteRequest } from './vote.ts';
 import { hearing, leaseAnswer, ZONE_LEASE_MS } from './zone-lease.ts';
 import type { LeaseAnswer } from './zone-lease.ts';
 
-/** Within this time the zone's log answers, or the zone has no quorum. */
+/** If this zone's store does not respond within this time, the zone has no quorum. */
 const LOG_MS = 3_500;
-/** So often somebody else may write the same key meanwhile. */
+/** The maximum number of attempts when other peers write the same key concurrently. */
 const RACES_LIMIT = 20;
 
 export interface CharterAnswers {
   readonly vote: (request: VoteRequest) => Promise<VoteAnswer>;
-  /** Resolves once a quorum here has confirmed the lease of that zone. */
+  /** Resolves once a quorum of this zone has confirmed the holder's lease. */
   readonly renew: (holder: string, stamp: Stamp) => Promise<Result<LeaseAnswer>>;
   readonly followed: () => Followed;
 }
@@ -39,7 +39,7 @@ export function createCharterAnswers(store: Store, clock: Clock): CharterAnswers
     return { type: 'unable', why: 'too many zones ask it at once' };
   };
 
-  /** Resolves with false when somebody was faster. */
+  /** Resolves with false if another peer granted the lease first. */
   const grant = async (holder: string): Promise<Result<boolean>> => {
     const lease = await store.grantLease(ZONE_LEASE_MS);
     if (!lease.ok) return lease;
@@ -54,7 +54,7 @@ export function createCharterAnswers(store: Store, clock: Clock): CharterAnswers
     if (heard === undefined) return grant(holder);
     const kept = await store.keepLease(heard.lease, LOG_MS);
     if (kept.ok) return ok(true);
-    // It has just ended: this peer will see that, and grant a new one.
+    // The lease has just expired: this peer will see that and grant a new one.
     return kept.error.code === 'not-found' ? ok(false) : kept;
   };
 
@@ -66,7 +66,7 @@ export function createCharterAnswers(store: Store, clock: Clock): CharterAnswers
       }
       const kept = await keep(holder);
       if (!kept.ok) return kept;
-      // What was accepted before the lease was renewed must be seen.
+      // The response must reflect every charter that was accepted before the renewal.
       const current = await store.barrier(LOG_MS);
       if (!current.ok) return current;
       if (!kept.value) continue;

@@ -1,4 +1,4 @@
-// What a charter may look like. Pure.
+// Validates a charter: its schema and limits. Pure.
 
 import { z } from 'zod';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
@@ -8,12 +8,12 @@ import type { Charter } from '../../../objects/federation/charter.ts';
 const ZONES_LIMIT = 16;
 const NAMESPACES_LIMIT = 1_000;
 const BYTES_LIMIT = 256 * 1024;
-/** As among the peers of a zone. */
+/** The same counts as for the Raft voters within a zone. */
 const VOTER_COUNTS = [1, 3, 5];
 
 const name = z.string().regex(/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/, 'must be a DNS label');
 
-/** Fields that only newer programs know are kept. */
+/** Fields that only newer versions know are preserved. */
 export const charterSchema: z.ZodType<Charter> = z.looseObject({
   epoch: z.number().int().min(1),
   recoveries: z
@@ -46,7 +46,9 @@ export const charterSchema: z.ZodType<Charter> = z.looseObject({
 const refuse = (code: ErrorCode, sentence: string): Result<never> =>
   failed(new SkeinError(code, sentence));
 
-/** The same charter with its fields in the order of all others, so that zones have one text. Or what is wrong with it. */
+/**
+ * Validates the charter and returns it with its fields in canonical order, so that all zones serialise it identically.
+ */
 export function lawful(charter: Charter): Result<Charter> {
   const zones = Object.keys(charter.zones);
   if (zones.length > ZONES_LIMIT) {

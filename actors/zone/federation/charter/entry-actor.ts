@@ -1,4 +1,4 @@
-// The duty that keeps this zone's entry in the charter true, so that others let its peers in and can dial them.
+// The duty that keeps this zone's charter entry current, so that other zones accept its peers and can dial them.
 
 import { prefixEnd } from '../../../../consensus/index.ts';
 import type { Store } from '../../../../consensus/index.ts';
@@ -22,9 +22,9 @@ export interface EntryParts {
   readonly charter: Pick<CharterDesk, 'change'>;
   readonly ties: Pick<Ties, 'zones'>;
   readonly mesh: Pick<Mesh, 'onMember'>;
-  /** What is true of this zone. */
+  /** This zone's current entry. */
   readonly entry: () => Result<ZoneEntry>;
-  /** The prefixes of the records on which that depends. */
+  /** The prefixes of the records on which the entry depends. */
   readonly from: readonly string[];
 }
 

@@ -1,29 +1,30 @@
-// Where a namespace goes whose home is lost: to the allowed zone that has followed the home furthest. Pure.
+// Home zone failover: a namespace whose home zone is lost moves to the allowed zone that has mirrored it furthest.
+// Pure.
 
 import type { Charter, SharedNamespace } from '../../../objects/federation/charter.ts';
 import { votingZones } from './voting-zones.ts';
 
-/** How far a zone has followed another. */
+/** How far a zone has mirrored another zone. */
 export interface Following {
-  /** Of the home's log: after a recovery its revisions count anew. */
+  /** The epoch of the home zone's Raft log. Revisions from before and after a recovery are not comparable. */
   readonly epoch: number;
   readonly revision: number;
-  /** What it has had whole. */
+  /** The namespaces that the zone has mirrored completely. */
   readonly namespaces: readonly string[];
 }
 
-/** By home. */
+/** Keyed by home zone. */
 export type Followed = Readonly<Record<string, Following>>;
 
 const isFurther = (one: Following, other: Following): boolean =>
   one.epoch === other.epoch ? one.revision > other.revision : one.epoch > other.epoch;
 
 export interface Followers {
-  /** How far each zone that answers has followed each home. */
+  /** How far each responding zone has mirrored each home zone. */
   readonly followed: ReadonlyMap<string, Followed>;
 }
 
-/** Undefined where nobody has had it whole: what is nowhere else is taken over by nobody. */
+/** The namespace's next home zone. Undefined if no zone has a complete mirror: such a namespace does not fail over. */
 function successorOf(
   { zones }: Charter,
   namespace: string,
@@ -41,7 +42,7 @@ function successorOf(
   return furthest?.zone;
 }
 
-/** The namespaces as they are once these zones are no home any more; the same object if nothing moves. */
+/** The namespaces after their homes have moved away from these zones; the same object if nothing moves. */
 export function movedFrom(
   lost: ReadonlySet<string>,
   charter: Charter,
@@ -58,7 +59,10 @@ export function movedFrom(
     : { ...charter.namespaces, ...Object.fromEntries(moves) };
 }
 
-/** The charter without a zone. What nobody else has of its namespaces is shared no more. Who answered may vote. */
+/**
+ * The charter without a zone. Its namespaces that no other zone has are no longer shared. Zones that responded may
+ * vote.
+ */
 export function withoutZone(charter: Charter, zone: string, followers: Followers): Charter {
   const { [zone]: _gone, ...zones } = charter.zones;
   const moved = Object.entries(movedFrom(new Set([zone]), charter, followers));

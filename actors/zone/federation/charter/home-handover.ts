@@ -1,4 +1,5 @@
-// A home that gives a namespace away stops first, whatever becomes of the change. Only a newer charter starts it again.
+// Home zone handover. The old home zone stops accepting writes first, whatever the outcome of the change, and resumes
+// only under a newer charter.
 
 import type { StoreView, Transaction } from '../../../../consensus/index.ts';
 import { charterKey } from '../../../objects/federation/charter.ts';
@@ -7,7 +8,7 @@ import { givenBy, givenKey } from '../../../objects/federation/home-zone.ts';
 import type { Given } from '../../../objects/federation/home-zone.ts';
 import { unchanged } from './vote.ts';
 
-/** What leaves `self` with the next charter. */
+/** The namespaces whose home moves away from `self` in the next charter. */
 export const givenAway = (base: Charter, next: Charter, self: string): readonly string[] =>
   Object.entries(base.namespaces)
     .filter(([, { home }]) => home === self)
@@ -17,7 +18,7 @@ export const givenAway = (base: Charter, next: Charter, self: string): readonly 
         !Object.hasOwn(next.namespaces, namespace) || next.namespaces[namespace]!.home !== self,
     );
 
-/** Written before other zones are asked. Fails when this zone knows a newer charter by then. */
+/** The transaction to write before asking other zones. It fails if this zone knows a newer charter by then. */
 export function giving(
   view: Pick<StoreView, 'get'>,
   { version }: Charter,

@@ -1,4 +1,4 @@
-// Which of two charters is the newer one. Pure.
+// Compares charters by epoch and version: which is newer, or whether they have diverged. Pure.
 //
 //   epoch 1   1 - 2 - 3 - 4 - 5 - 6        the others, who were not lost after all
 //                      \
@@ -9,7 +9,7 @@
 
 import type { Charter, Recovery } from '../../../objects/federation/charter.ts';
 
-/** What tells charters apart. */
+/** Identifies a charter. */
 export interface Stamp {
   readonly version: number;
   readonly recoveries?: readonly Recovery[] | undefined;
@@ -23,7 +23,7 @@ export const stampOf = ({ version, recoveries }: Charter): Stamp => ({
 const isSame = (one: Recovery, other: Recovery | undefined): boolean =>
   one.zone === other?.zone && one.after === other.after && one.atMs === other.atMs;
 
-/** What `said` is to somebody who knows `known`. */
+/** How the received charter `said` relates to the local charter `known`. */
 export function compareCharters(known: Stamp, said: Stamp): 'same' | 'newer' | 'older' | 'parted' {
   const [ours, theirs] = [known.recoveries ?? [], said.recoveries ?? []];
   const shared = Math.min(ours.length, theirs.length);

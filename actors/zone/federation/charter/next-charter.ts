@@ -1,4 +1,4 @@
-// The charter that follows a decided one. Pure.
+// Computes the successor of a decided charter. Pure.
 //
 // Voters change in two steps: first most of the old and most of the new ones must agree, then the old ones are let go.
 
@@ -8,16 +8,16 @@ import type { Charter, SharedNamespace } from '../../../objects/federation/chart
 import { lawful } from './charter-validation.ts';
 import { votingZones } from './voting-zones.ts';
 
-/** Makes the next charter of the newest one, or says why not. */
+/** A requested change: derives the next charter from the newest one, or returns an error. */
 export type Wish = (charter: Charter) => Result<Charter>;
 
 export interface NextCharter {
   readonly charter: Charter;
-  /** False for a step that has to come first. */
+  /** False for a preparatory step that must be decided before the requested change. */
   readonly isWish: boolean;
 }
 
-/** Errors: those of the wish, invalid, too-large. */
+/** Errors: those of the requested change, invalid, too-large. */
 export function nextCharter(base: Charter, wish: Wish): Result<NextCharter> {
   const { votersBefore, ...settled } = base;
   if (votersBefore !== undefined) {
@@ -32,7 +32,7 @@ export function nextCharter(base: Charter, wish: Wish): Result<NextCharter> {
 const isSameList = (one: readonly string[], other: readonly string[]): boolean =>
   one.length === other.length && one.every((name, at) => name === other[at]);
 
-/** As somebody wants it, but with the version, the terms and the old voters that it has to have. */
+/** The requested charter, with the version, terms and old voters that it must have. */
 function successorOf(base: Charter, wanted: Charter): Charter {
   const version = base.version + 1;
   const known = new Map(Object.entries(base.namespaces));
@@ -45,7 +45,7 @@ function successorOf(base: Charter, wanted: Charter): Charter {
   );
   const { epoch, recoveries } = base;
   const { zones } = wanted;
-  // Who is tied no more has no vote.
+  // A zone that has left the federation has no vote.
   const isGone = wanted.voters.some((zone) => !Object.hasOwn(zones, zone));
   const heard = new Set(Object.keys(zones));
   const voters = isGone ? votingZones(wanted, { heard, lost: new Set() }) : wanted.voters;

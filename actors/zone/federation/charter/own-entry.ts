@@ -36,7 +36,7 @@ export function withAddresses(entry: ZoneEntry, current: readonly string[]): Zon
   return { ...entry, addresses: isComplete ? written : merge([...current, ...written]) };
 }
 
-/** The entry as it should be; undefined when it is good as it is. */
+/** The corrected entry; undefined if no correction is needed. */
 export function correctedEntry(written: ZoneEntry, present: ZoneEntry): ZoneEntry | undefined {
   const { membershipKey, apiAuthority, next, addresses } = present;
   const { next: _, ...rest } = withAddresses(written, addresses);

@@ -1,4 +1,4 @@
-// How many voting zones are enough. Pure.
+// Quorums of voting zones. Pure.
 
 import type { Charter } from '../../../objects/federation/charter.ts';
 
@@ -7,7 +7,7 @@ export type Electorate = Pick<Charter, 'voters' | 'votersBefore'>;
 const isMost = (voters: readonly string[], said: ReadonlySet<string>): boolean =>
   voters.filter((zone) => said.has(zone)).length * 2 > voters.length;
 
-/** While the voters change, most of the old ones and most of the new ones. */
+/** While the voters change, a quorum is a majority of both the old and the new voters (joint consensus). */
 export const isQuorum = (
   { voters, votersBefore }: Electorate,
   said: ReadonlySet<string>,

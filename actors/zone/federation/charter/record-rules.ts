@@ -1,4 +1,4 @@
-// Who may write what this zone's log holds of the charter.
+// Write rules for the charter's records in this zone's store.
 //
 // Every peer may answer for its zone, so peers write votes and decisions themselves. The duty alone says who is silent,
 // and whether this zone is confirmed.
@@ -21,11 +21,11 @@ const versionOf = (value: string): number =>
 const DUTY_ONLY = `the duty ${CHARTER_DUTY} alone writes it`;
 const PEERS_ONLY = 'zones agree on it, and each peer writes down what they agreed on';
 
-/** A zone that joins others writes its name with their charter. */
+/** A zone that joins a federation writes its own name together with the federation's charter. */
 const isJoining = (records: readonly ProposedRecord[]): boolean =>
   records.some(({ key }) => key === ownZoneKey);
 
-/** Pinned records of peers, with what else is asked of them. */
+/** A rule for pinned records that only peers may write, with an additional check. */
 const ofPeers = (
   prefix: string,
   refuse: (record: ProposedRecord, records: readonly ProposedRecord[]) => string | undefined,
@@ -59,7 +59,7 @@ export const charterRules: readonly RecordRule[] = [
     prefix: silentPrefix,
     refuse: ({ value }, { behalf }) => {
       const isDuty = behalf?.type === 'duty' && behalf.duty === CHARTER_DUTY;
-      // A peer deletes it when the zone is heard again, or the voters change.
+      // Any peer deletes this record when the zone is reachable again or the voters change.
       return isDuty || (behalf === undefined && value === undefined) ? undefined : DUTY_ONLY;
     },
   },
@@ -67,7 +67,7 @@ export const charterRules: readonly RecordRule[] = [
     prefix: confirmedKey,
     refuse: ({ value }, { behalf }) => {
       const isDuty = behalf?.type === 'duty' && behalf.duty === CHARTER_DUTY;
-      // It goes with the lease that a restarted peer gives back.
+      // The record is deleted with the lease that a restarted peer releases.
       return isDuty || (behalf === undefined && value === undefined) ? undefined : DUTY_ONLY;
     },
   },

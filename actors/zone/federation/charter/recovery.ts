@@ -1,4 +1,5 @@
-// Goes on with one zone's vote alone, when a person says that most voting zones are lost for good. Pure.
+// Charter recovery: continues with one zone as the only voter, when an operator declares most voting zones permanently
+// lost. Pure.
 
 import { prefixEnd } from '../../../../consensus/index.ts';
 import type { StoreView, Transaction } from '../../../../consensus/index.ts';
@@ -10,8 +11,8 @@ import { compareCharters } from './lineage.ts';
 import { blankVote, unchanged, voteKey, voteOf } from './vote.ts';
 
 /**
- * A new epoch with `self` as the only voter. What this zone accepted last may have been decided by those who are lost,
- * so it counts as decided.
+ * Starts a new epoch with `self` as the only voter. The lost zones may have decided the charter that this zone accepted
+ * last, so that charter counts as decided.
  */
 export function recovering(
   view: Pick<StoreView, 'get' | 'range' | 'revision'>,

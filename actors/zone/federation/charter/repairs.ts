@@ -1,4 +1,4 @@
-// What the charter lacks, as one zone sees it: the next step towards a charter without flaws. Pure.
+// Charter repairs: computes the next change that the charter needs, from this zone's observations. Pure.
 //
 //   voters   as many as there should be, without lost ones
 //   homes    those of silent zones, and of this one while it is emptied, go to who has followed them furthest
@@ -17,19 +17,19 @@ import { compareCharters } from './lineage.ts';
 import { isForgetful, voteOf } from './vote.ts';
 import { votingZones } from './voting-zones.ts';
 
-/** Then another zone votes in its place. */
+/** After a zone has been unreachable for this long, another zone takes over its vote. */
 const LOST_MS = 3_600_000;
 
 export interface ZoneSights {
   readonly heard: ReadonlySet<string>;
-  /** The zones whose lease has ended here. */
+  /** The zones whose lease has expired here. */
   readonly silent: ReadonlySet<string>;
-  /** Those for which that is so since an hour. */
+  /** The zones whose lease expired at least an hour ago. */
   readonly lost: ReadonlySet<string>;
   readonly given: Given | undefined;
   /** This zone. */
   readonly self: string;
-  /** Whether it may have forgotten how it voted: then it gives its vote back, and gets a new one. */
+  /** Whether this zone may have lost its votes. If so, it gives up its vote and is granted a new one. */
   readonly isForgetful: boolean;
 }
 
@@ -53,7 +53,7 @@ export function sightsIn(view: Records, nowMs: number): ZoneSights {
   };
 }
 
-/** Undefined when nothing is to be done, as far as is known who follows. */
+/** The repaired charter. Undefined if nothing needs repair, given the known mirroring progress. */
 export function bettered(
   charter: Charter,
   sights: ZoneSights,
@@ -72,7 +72,7 @@ export function bettered(
   return { ...charter, voters, namespaces };
 }
 
-/** Whether a change was left half done: by a zone that fell silent, or between the two steps of new voters. */
+/** Whether a change is incomplete: its proposer became unreachable, or a change of voters is between its two steps. */
 export function isUnfinished(view: Records): boolean {
   const known = charterOf(view);
   const accepted = voteOf(view)?.accepted?.charter;
@@ -81,11 +81,11 @@ export function isUnfinished(view: Records): boolean {
   return isOpen || known.votersBefore !== undefined;
 }
 
-/** Homes are taken from silent zones, and given away by this one while it is being emptied. */
+/** The zones that must give up their homes: unreachable zones, and this zone while it is being drained. */
 const leavingHomes = ({ zones }: Charter, { silent, self }: ZoneSights): ReadonlySet<string> =>
   zones[self]?.isDrained === true ? new Set([...silent, self]) : silent;
 
-/** Whether there are homes to be moved, if anybody has followed them. */
+/** Whether any namespace needs a new home zone, provided that some zone has mirrored it. */
 export function hasLeavingHome(charter: Charter, sights: ZoneSights): boolean {
   const leaving = leavingHomes(charter, sights);
   return Object.values(charter.namespaces).some(({ home }) => leaving.has(home));

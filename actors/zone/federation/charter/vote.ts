@@ -1,4 +1,4 @@
-// A zone's vote on the charter: a request and what the zone's log holds in, one transaction or a refusal out. Pure.
+// The CASPaxos acceptor: turns a request and this zone's records into one transaction or a refusal. Pure.
 //
 //   prepare   promises to accept nothing older         and says what was accepted last
 //   accept    accepts the charter that follows `base`  unless something newer was promised
@@ -27,10 +27,10 @@ import type { Stamp } from './lineage.ts';
 
 export const voteKey = `${zonesPrefix}vote`;
 
-/** One try to change the charter. The later one wins. */
+/** Identifies one attempt to change the charter. The higher ballot wins. */
 export interface Ballot {
   readonly counter: number;
-  /** Different for each try. */
+  /** Unique to each attempt. */
   readonly id: string;
 }
 
@@ -38,7 +38,7 @@ export const isAfter = (one: Ballot, other: Ballot): boolean =>
   one.counter === other.counter ? one.id > other.id : one.counter > other.counter;
 
 export interface Proposal {
-  /** The zone that wants it: homes that leave this zone are given away by it, others are taken. */
+  /** The proposing zone. Homes that move away from the proposer are handed over; all other moves are failovers. */
   readonly by: string;
   readonly charter: Charter;
 }
@@ -48,7 +48,7 @@ export interface Accepted extends Proposal {
 }
 
 interface Vote {
-  /** The epoch of the zone's log. Another one means that the log was recovered, and may lack later votes. */
+  /** The epoch of the zone's Raft log. A different epoch means that the log was recovered and may lack later votes. */
   readonly log: number;
   readonly promised: Ballot;
   readonly accepted?: Accepted;
@@ -63,15 +63,15 @@ export type VoteAnswer =
   | { readonly type: 'promised'; readonly accepted?: Accepted | undefined }
   | { readonly type: 'accepted' }
   | { readonly type: 'learnt' }
-  /** Something later was promised to another one. */
+  /** A higher ballot has been promised. */
   | { readonly type: 'outbid'; readonly promised: Ballot }
   /** A newer charter was decided. */
   | { readonly type: 'behind'; readonly known: Charter }
-  /** A home would be taken from zones whose lease has not ended here. */
+  /** The proposal would take a home from zones whose lease has not expired here. */
   | { readonly type: 'heard'; readonly zones: readonly string[] }
   | { readonly type: 'unable'; readonly why: string };
 
-/** The answer holds once the transaction is written. If that fails, the request is decided anew. */
+/** The response is valid once the transaction commits. If the transaction fails, the request is evaluated again. */
 export interface VoteDecision {
   readonly answer: VoteAnswer;
   readonly transaction?: Transaction;
@@ -79,7 +79,7 @@ export interface VoteDecision {
 
 type Records = Pick<StoreView, 'get' | 'range' | 'revision'>;
 
-/** A vote holds a whole charter, and is read for each lease of another zone. */
+/** Caches parsed votes: a vote contains a whole charter, and is read on every lease renewal of another zone. */
 const readBefore = new WeakMap<KeyValue, Vote>();
 
 export function voteOf(view: Pick<StoreView, 'get'>): Vote | undefined {
@@ -90,20 +90,20 @@ export function voteOf(view: Pick<StoreView, 'get'>): Vote | undefined {
   return vote;
 }
 
-/** The vote of a zone that has none yet, or that may begin anew because it does not vote now. */
+/** The initial vote of a zone that has none yet, or that may start afresh because it is not currently a voter. */
 export const blankVote = (view: Pick<StoreView, 'get'>): Operation =>
   put(voteKey, {
     log: epochOf(view),
     promised: voteOf(view)?.promised ?? { counter: 0, id: '' },
   } satisfies Vote);
 
-/** Whether this zone may have forgotten how it voted. Then its vote and its word on leases count for nothing. */
+/** Whether this zone may have lost its votes. If so, neither its vote nor its lease responses count. */
 export function isForgetful(view: Pick<StoreView, 'get'>): boolean {
   const vote = voteOf(view);
   return vote !== undefined && vote.log !== epochOf(view);
 }
 
-/** The key must be as this view has it. */
+/** A comparison that requires the key to be unchanged since this view. */
 export const unchanged = (view: Pick<StoreView, 'get'>, key: string): Compare => ({
   target: 'mod',
   key,
@@ -147,7 +147,7 @@ const PARTED = 'it went on by itself while others did, too: join one side to the
 const unable = (why: string): VoteDecision => ({ answer: { type: 'unable', why } });
 const outbid = ({ promised }: Vote): VoteDecision => ({ answer: { type: 'outbid', promised } });
 
-/** Whether the votes of other zones count anew: what was seen of them under other voters proves nothing now. */
+/** Whether the voters have changed, which invalidates what this zone observed of other zones under the old voters. */
 export const isRevoted = (known: Charter, next: Charter): boolean =>
   next.version > known.version + 1 || String(next.voters) !== String(known.voters);
 
@@ -159,7 +159,7 @@ function learn(view: Records, known: Charter, charter: Charter): VoteDecision {
   return { answer: { type: 'learnt' }, transaction: learning(view, known, charter) };
 }
 
-/** Whom this zone held for silent is forgotten when the voters change. */
+/** Records a decided charter. When the voters change, this zone forgets which zones it considered unreachable. */
 function learning(view: Records, known: Charter, charter: Charter): Transaction {
   const end = prefixEnd(silentPrefix);
   const silent = isRevoted(known, charter) ? view.range(silentPrefix, end).kvs : [];
@@ -183,7 +183,7 @@ function learning(view: Records, known: Charter, charter: Charter): Transaction 
   };
 }
 
-/** The zones that lose a home and have not given it away. */
+/** The zones that lose a home without having handed it over. */
 export function bereaved(base: Charter, { by, charter }: Proposal): readonly string[] {
   const lost = Object.entries(base.namespaces).filter(([namespace, { home }]) => {
     const next = Object.hasOwn(charter.namespaces, namespace)

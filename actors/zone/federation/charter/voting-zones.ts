@@ -3,15 +3,15 @@
 import type { Charter } from '../../../objects/federation/charter.ts';
 
 export interface VoterFacts {
-  /** Zones that hold a lease here; this one is always heard. */
+  /** Zones that hold a lease here. This zone always counts as reachable. */
   readonly heard: ReadonlySet<string>;
-  /** Silent for so long that another zone votes in their place. */
+  /** Zones that have been unreachable for so long that another zone takes over their vote. */
   readonly lost: ReadonlySet<string>;
 }
 
 /**
- * Who votes stays, but for lost ones where another zone can vote instead. A zone without a vote gets one while it is
- * heard, witnesses first, since they are there for that.
+ * Voters keep their vote, except for lost zones that another zone can replace. Only reachable zones are given a vote,
+ * witnesses first, since voting is their purpose.
  */
 export function votingZones(
   { voters, zones }: Pick<Charter, 'voters' | 'zones'>,

@@ -1,4 +1,5 @@
-// Leases of zones: who is heard here, and for how long this zone is surely heard by others. Pure.
+// Zone leases: which zones are reachable from here, and until when other zones are sure to consider this zone
+// reachable. Pure.
 //
 //   holder        asks every 8 s, counts from before it asked, and stops 10 % early
 //   other zone    an ordinary lease of 30 s in its log, with the key `heard`; once that ended, `silent`
@@ -13,20 +14,20 @@ import { isForgetful, isRevoted, unchanged, voteOf } from './vote.ts';
 
 export const ZONE_LEASE_MS = 30_000;
 export const ZONE_RENEWAL_MS = 8_000;
-/** The part of the term that the holder counts on, because clocks drift. */
+/** The fraction of the lease duration that the holder relies on, to allow for clock drift. */
 const SURE_PART = 0.9;
 
 type Records = Pick<StoreView, 'get'>;
 
-/** What a zone says once it has renewed the lease of another. */
+/** A zone's response after it has renewed another zone's lease. */
 export interface LeaseAnswer {
-  /** The newest charter that it has accepted, decided or not. */
+  /** The newest charter that the responding zone has accepted, decided or not. */
   readonly newest: number;
-  /** The decided one that it knows, if the holder does not. */
+  /** The responding zone's decided charter, if the holder does not know it. */
   readonly known?: Charter | undefined;
 }
 
-/** To be read after the renewal. Undefined for a zone that went another way, or may have forgotten it. */
+/** Call this after the renewal. Undefined if this zone has diverged from the holder, or may have lost its votes. */
 export function leaseAnswer(view: Records, holder: Stamp): LeaseAnswer | undefined {
   const known = charterOf(view);
   if (known === undefined || isForgetful(view)) return undefined;
@@ -39,13 +40,13 @@ export function leaseAnswer(view: Records, holder: Stamp): LeaseAnswer | undefin
 }
 
 /**
- * Until when the lease counts. Not at all from a zone that has accepted a charter which the holder does not know: it
- * may name another home.
+ * Until when the lease is valid. It is void if the granting zone has accepted a charter unknown to the holder, because
+ * that charter may name another home zone.
  */
 export const sureUntilMs = (askedAtMs: number, answer: LeaseAnswer, known: Charter) =>
   answer.newest > known.version ? undefined : askedAtMs + ZONE_LEASE_MS * SURE_PART;
 
-/** What is written when a zone is heard for the first time, or again. */
+/** The transaction to write when a zone becomes reachable, for the first time or again. */
 export const hearing = (
   view: Records,
   zone: string,
@@ -61,7 +62,7 @@ export const hearing = (
   ],
 });
 
-/** Since when the duty watches whose leases end. It begins anew when the voters change. */
+/** Since when the duty has been watching for expired leases. The watch restarts when the voters change. */
 export interface Watch {
   readonly charter: Charter;
   readonly sinceMs: number;
@@ -72,7 +73,7 @@ export const watchOn = (watch: Watch | undefined, charter: Charter, nowMs: numbe
     ? { charter, sinceMs: nowMs }
     : { charter, sinceMs: watch.sinceMs };
 
-/** The zones whose lease has ended here, after a full term of watching. */
+/** The zones whose lease has expired here, after a full lease duration of watching. */
 export function fallenSilent(
   view: Records,
   { charter, sinceMs }: Watch,
@@ -88,7 +89,7 @@ export function fallenSilent(
   );
 }
 
-/** Holds under the charter under which was watched. */
+/** Marks a zone unreachable. The transaction commits only under the charter that was current during the watch. */
 export const silencing = (view: Records, zone: string, nowMs: number): Transaction => ({
   compare: [charterKey, heardKey(zone), silentKey(zone)].map((key) => unchanged(view, key)),
   success: [{ type: 'put', key: silentKey(zone), value: JSON.stringify({ sinceMs: nowMs }) }],

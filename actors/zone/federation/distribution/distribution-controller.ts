@@ -1,4 +1,4 @@
-// Keeps the shares of each Deployment whose namespace this zone writes.
+// The controller that distributes replicas over zones, for each Deployment whose namespace has its home zone here.
 
 import type { Store, StoreView } from '../../../../consensus/index.ts';
 import { prefixEnd } from '../../../../consensus/index.ts';
@@ -36,16 +36,16 @@ import type { ShareWish } from './replica-distribution.ts';
 
 export const SHARES_DUTY = 'zone-shares';
 
-/** So many zones keep a copy, unless the namespace's Placement says otherwise. */
+/** The minimum number of zones with a replica, unless the namespace's Placement says otherwise. */
 const AT_LEAST = 2;
-/** Copies that are not ready after this time may have no room where they are. */
+/** Replicas that are not ready after this time may not fit in their zone. */
 const STUCK_MS = 30_000;
-/** Zones are asked again so often while copies wait for room or money. */
+/** How often zones are asked for new offers while replicas wait for capacity or budget. */
 const ASK_AGAIN_MS = 60_000;
 
 type Records = Pick<StoreView, 'get' | 'range' | 'revision'>;
 
-/** What an hour of all copies in a namespace costs, as it was when they were shared out. */
+/** The hourly cost of all replicas in a namespace, at the prices that applied when they were distributed. */
 function spentIn(records: Records, namespace: string): number {
   const prefix = `${sharesPrefix}${namespace}/`;
   return records
@@ -76,7 +76,7 @@ function wishFor(
   const isOpen = (zone: string): boolean =>
     !['silent', 'drained'].includes(absences.get(zone)?.state ?? '');
   const { replicas = 1 } = spec ?? {};
-  // Enough to tell how much is left when a part stays free.
+  // Ask for enough to know how many fit after the reserve is subtracted.
   const asked = Math.min(ASKED_LIMIT, Math.max(1, Math.ceil(replicas * 1.2)));
   return {
     replicas,
@@ -87,7 +87,7 @@ function wishFor(
   };
 }
 
-/** Whether copies have not become ready for a while. */
+/** Whether some replicas have been unready for too long. */
 function isStuck({ spec, status }: Stored<'Deployment'>, nowMs: number): boolean {
   const progress = status?.conditions?.find(({ type }) => type === 'Progressing');
   const movedMs = Date.parse(progress?.lastUpdateTime ?? '');
@@ -124,7 +124,7 @@ function reconcile(
         };
   }
   const { spec, status, metadata } = deployment;
-  // What ran before the namespace was shared stays here.
+  // Replicas that ran before the namespace was shared stay here.
   const here = Math.min(spec?.replicas ?? 1, status?.replicas ?? 0);
   const unpinned = wishFor(view, records, sharing, deployment);
   const pin = pinOf(view, records, deployment);
@@ -174,7 +174,7 @@ const questionFor = ({ metadata, spec }: Stored<'Deployment'>, count: number): O
   count,
 });
 
-/** The Deployments of shared namespaces, and those that were deleted but still have shares. */
+/** The Deployments of shared namespaces, and deleted Deployments that still have a distribution record. */
 function allKeys(view: ObjectView, records: StoreView): readonly string[] {
   const namespaces = Object.keys(charterOf(records)?.namespaces ?? {});
   const { kvs } = records.range(sharesPrefix, prefixEnd(sharesPrefix));

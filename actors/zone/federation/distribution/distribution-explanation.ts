@@ -1,4 +1,4 @@
-// Says to a person where the copies of a Deployment run, what they cost, and what each loss would do. Pure.
+// Explains to users where a Deployment's replicas run, what they cost, and what the loss of each zone would do. Pure.
 
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
@@ -13,12 +13,12 @@ import { moveOf } from './zone-loss-forecast.ts';
 
 export interface ZoneShare {
   readonly zone: string;
-  /** How many it is to run now, with those of zones that are silent. */
+  /** How many replicas the zone should run now, including those failed over from unreachable zones. */
   readonly copies: number;
   readonly ready: number;
-  /** Of one copy for an hour. */
+  /** The hourly price of one replica. */
   readonly price?: number;
-  /** How many more the others run if this zone is lost. */
+  /** How many more replicas each other zone runs if this zone is lost. */
   readonly ifLost: Copies;
 }
 

@@ -1,11 +1,12 @@
-// Adds copies where fewest run, or takes them where most do, and moves none of the others.
+// Even distribution: adds replicas to the zones with the fewest or removes them from those with the most, and moves no
+// other replica.
 
-/** Copies by zone. */
+/** Replica counts by zone. */
 export type Copies = Readonly<Record<string, number>>;
 
 const NONE: Copies = {};
 
-/** The greatest number from `low` on, below `high`, for which it holds. It must hold for `low`. */
+/** The greatest number in [`low`, `high`) for which the predicate holds. It must hold for `low`. */
 function greatest(low: number, high: number, holds: (value: number) => boolean): number {
   let [from, to] = [low, high];
   while (to - from > 1) {
@@ -16,15 +17,15 @@ function greatest(low: number, high: number, holds: (value: number) => boolean):
   return from;
 }
 
-/** What is counted together with copies when these become equal, and how many more a zone can take. */
+/** What counts towards a zone's total besides its replicas, and how many more replicas a zone can take. */
 export interface Surroundings {
   readonly beside?: Copies;
   readonly roomIn?: (zone: string) => number;
 }
 
 /**
- * Adds copies to these zones, so that all become as equal as this allows. Between equals, the first zone gets more.
- * Where no zone has room, fewer are added.
+ * Adds replicas to these zones as evenly as possible. On a tie, the first zone gets more. If no zone has capacity,
+ * fewer are added.
  */
 export function grown(
   copies: Copies,
@@ -51,7 +52,7 @@ export function grown(
   return next;
 }
 
-/** Takes copies away in the same manner. Between equals, the last zone gives more. */
+/** Removes replicas as evenly as possible. On a tie, the last zone loses more. */
 export function shrunk(
   copies: Copies,
   zones: readonly string[],

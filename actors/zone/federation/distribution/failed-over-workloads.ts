@@ -1,4 +1,4 @@
-// Which copies this zone runs for a silent one, and for how many pods it has room.
+// Lists the replicas that fail over to this zone from an unreachable zone, and how many of their pods fit here.
 
 import type { StoreView } from '../../../../consensus/index.ts';
 import { podRequests } from '../../../kinds/pod/pod-requests.ts';
@@ -15,7 +15,7 @@ type Records = Pick<StoreView, 'get'>;
 
 export interface Covering {
   readonly workloads: readonly CoveredWorkload[];
-  /** How many pods of their size fit in a tenth of what is free. */
+  /** How many pods of their size fit in a tenth of the free capacity. */
   readonly tenth: number;
 }
 

@@ -1,4 +1,4 @@
-// How much of the processors nobody has reserved, in this zone and in others.
+// Unreserved CPU capacity, in this zone and in others.
 
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { Ties } from '../../../../mesh/index.ts';
@@ -13,7 +13,7 @@ import { ownZone } from '../../../objects/federation/charter.ts';
 
 type Records = Pick<StoreView, 'get'>;
 
-/** In thousandths. */
+/** In millicores. */
 export const freeMillis = (view: ObjectView, records: Records): number =>
   view
     .list('Node')
@@ -23,7 +23,7 @@ export const freeMillis = (view: ObjectView, records: Records): number =>
     })
     .reduce((sum, free) => sum + free, 0);
 
-/** As far as zones have told; undefined for the others. */
+/** The free capacity that each zone has reported; undefined for a zone that has not reported. */
 export const freeRoom =
   (view: ObjectView, records: Records, ties: Pick<Ties, 'zones'>) =>
   (zone: string): number | undefined =>

@@ -1,4 +1,4 @@
-// Asks zones what they offer, and keeps the answers for a while, so that a decision can read them.
+// Requests capacity offers from zones and caches them, so that the distribution controller can read them.
 
 import { askZone, answerZone } from '../../../../mesh/index.ts';
 import type { Ties } from '../../../../mesh/index.ts';
@@ -8,25 +8,28 @@ import { ownZone } from '../../../objects/federation/charter.ts';
 import { offer, offerQuestion } from '../../../objects/federation/capacity-offers.ts';
 import type { Offer, OfferQuestion } from '../../../objects/federation/capacity-offers.ts';
 
-/** Who does not answer within this time gets no copies for now. */
+/** A zone that does not respond within this time gets no new replicas for now. */
 const ANSWER_MS = 3_000;
-/** Answers are good for this long. */
+/** How long offers are cached. */
 const GOOD_MS = 30_000;
 
 export interface OfferParts {
   readonly records: Pick<StoreView, 'get'>;
   readonly ties: Pick<Ties, 'open' | 'handle'>;
   readonly clock: Clock;
-  /** What this zone offers. Throws for a template that makes no sense. */
+  /** This zone's offer. Throws for an invalid pod template. */
   readonly offerHere: (question: OfferQuestion) => Offer;
 }
 
 export type Offers = ReadonlyMap<string, Offer>;
 
 export interface OfferBook {
-  /** The offers of those zones that answered; undefined while they are asked. */
+  /** The offers of the zones that responded; undefined while requests are in flight. */
   readonly read: (question: OfferQuestion, zones: readonly string[]) => Offers | undefined;
-  /** Reports the question when all zones have answered or are late. Returns a function that stops it. */
+  /**
+   * Calls the listener with the request once all zones have responded or timed out. Returns a function that
+   * unsubscribes.
+   */
   readonly onAnswers: (told: (question: OfferQuestion) => void) => () => void;
 }
 
@@ -81,8 +84,8 @@ function answerHere(
 }
 
 /**
- * Answers any zone that is tied: a home may ask before this one has heard that it is one. Returns a function that ends
- * this.
+ * Answers offer requests from any federated zone, because a home zone may ask before this zone has learned that it is
+ * one. Returns a function that stops answering.
  */
 export const answerOffers = (parts: Pick<OfferParts, 'ties' | 'offerHere'>): (() => void) =>
   parts.ties.handle('offer', (_from, header, stream) => {

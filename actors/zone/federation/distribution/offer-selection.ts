@@ -1,37 +1,39 @@
-// Where the next copy of a workload goes, and which one goes first, by what zones have offered.
+// Chooses the zones in which to add or remove a workload's replicas, based on their capacity offers.
 
 import { countOf } from '../../../objects/federation/capacity-offers.ts';
 import type { Offer, Tranche } from '../../../objects/federation/capacity-offers.ts';
 import { grown, shrunk } from './even-distribution.ts';
 import type { Copies } from './even-distribution.ts';
 
-/** This part of a zone's room stays free for copies of zones that are lost. */
+/** The fraction of a zone's free capacity that is reserved for replicas of lost zones. */
 const KEPT_PART = 0.1;
 
 export interface Market {
   readonly prefer: 'cheapest' | 'even' | 'order';
-  /** The zones that take copies, the most wanted first. */
+  /** The zones that accept replicas, in order of preference. */
   readonly zones: readonly string[];
-  /** Of the zones that answered. Undefined when nobody was asked: then all have room, and nothing costs. */
+  /**
+   * The offers of the zones that responded. Undefined if no zone was asked: then every zone has capacity, at no cost.
+   */
   readonly offers: ReadonlyMap<string, Offer> | undefined;
-  /** So many copies each zone was asked to take. */
+  /** How many replicas each zone was asked to take. */
   readonly asked: number;
 }
 
-/** How many more a zone takes. One that would take all has room for more. */
+/** How many more replicas a zone accepts. A zone that accepts all requested replicas is assumed to fit more. */
 export function roomIn({ offers, asked }: Market, zone: string, kept = 0): number {
   if (offers === undefined) return Infinity;
   const fits = countOf(offers.get(zone)?.fits ?? []);
   return fits >= asked ? Infinity : Math.floor(fits * (1 - kept));
 }
 
-/** What the next copy costs there for an hour; undefined when nobody knows. */
+/** The hourly price of the next replica in the zone; undefined if unknown. */
 export function priceIn({ offers }: Market, zone: string): number | undefined {
   const offer = offers?.get(zone);
   return offer?.fits[0]?.price ?? offer?.runs.at(-1)?.price;
 }
 
-/** Where nobody has set a price, the cheapest is the same as any other. */
+/** Whether to distribute evenly. Without any prices, no zone is cheaper than another. */
 export const isLevel = ({ prefer, offers }: Market): boolean =>
   prefer === 'even' ||
   (prefer === 'cheapest' && ![...(offers?.values() ?? [])].some(({ isPriced }) => isPriced));
@@ -40,7 +42,7 @@ interface Slot extends Tranche {
   readonly zone: string;
 }
 
-/** What a zone still has to offer after it took `taken`. */
+/** What remains of a zone's offer after it has been given `taken` replicas. */
 function slotsIn(market: Market, zone: string, room: number, taken: number): readonly Slot[] {
   const fits = market.offers?.get(zone)?.fits ?? [];
   let [skip, left] = [taken, Math.max(0, room - taken)];
@@ -54,7 +56,7 @@ function slotsIn(market: Market, zone: string, room: number, taken: number): rea
   return slots.filter(({ count }) => count > 0);
 }
 
-/** Adds as many copies as the zones have room for. What they keep free is used when all else is full. */
+/** Adds as many replicas as the zones have capacity for. Their reserves are used only when everything else is full. */
 export function added(copies: Copies, count: number, market: Market): Copies {
   const { zones, prefer } = market;
   const next: Record<string, number> = { ...copies };
@@ -73,7 +75,7 @@ export function added(copies: Copies, count: number, market: Market): Copies {
     const slots = zones.flatMap((zone) =>
       slotsIn(market, zone, roomIn(market, zone, kept), takenBy(zone)),
     );
-    // Of equal prices, the zone with more room comes first.
+    // At equal prices, the zone with more capacity comes first.
     if (prefer === 'cheapest') slots.sort((a, b) => a.price - b.price || compare(b.count, a.count));
     for (const { zone, count: size } of slots) {
       const more = Math.min(left, size);
@@ -86,7 +88,7 @@ export function added(copies: Copies, count: number, market: Market): Copies {
 
 const compare = (one: number, other: number): number => (one === other ? 0 : one - other);
 
-/** Takes copies away where they cost most, but leaves so many zones at least one. */
+/** Removes the most expensive replicas, but leaves at least one replica in `having` zones. */
 export function taken(copies: Copies, count: number, market: Market, having: number): Copies {
   const { zones, prefer, offers } = market;
   if (isLevel(market)) return shrunk(copies, Object.keys(copies), count);

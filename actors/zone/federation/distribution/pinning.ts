@@ -119,7 +119,7 @@ function isMountedHere(view: ObjectView, namespace: string, claims: readonly str
   return mounted.some((name) => claims.includes(name));
 }
 
-/** Chooses the zone for claims that have no volume anywhere. `wish` covers all zones, with their offers. */
+/** Chooses the zone for claims that have no volume anywhere. The request covers all zones, with their offers. */
 export function firstZone(
   view: ObjectView,
   records: Records,
@@ -137,14 +137,14 @@ export function firstZone(
   return (known && largest(known)) ?? largest(decideShares({}, { ...wish, atLeast: 1 })) ?? self;
 }
 
-/** The same wish, for these zones only. */
+/** The same request, restricted to these zones. */
 export const confinedTo = (wish: ShareWish, zones: readonly string[]): ShareWish => ({
   ...wish,
   zones,
   market: { ...wish.market, zones: wish.market.zones.filter((zone) => zones.includes(zone)) },
 });
 
-/** Divides the replicas among the pinned zones. Nothing stands in for them. */
+/** Divides the replicas among the pinned zones. Pinned replicas have no failover target. */
 export function decidePinned(
   before: Pick<Shares, 'copies' | 'prices'>,
   wish: ShareWish,

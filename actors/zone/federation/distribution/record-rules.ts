@@ -1,4 +1,4 @@
-// Which duties write what this zone's log holds of shared workloads.
+// Write rules for the records of replica distribution: which duty may write which record.
 
 import type { RecordRule } from '../../../objects/store/proposed-writes.ts';
 import { zonesPrefix } from '../../../objects/federation/charter.ts';
@@ -7,7 +7,7 @@ import { SERVING_DUTY } from './serving-controller.ts';
 import { SHARES_DUTY } from './distribution-controller.ts';
 import { STANDINGS_DUTY } from './zone-failover-actor.ts';
 
-/** Brings what the home and other zones have written. */
+/** The mirroring duty, which writes the records that come from the home zone and other zones. */
 const FOLLOWING_DUTY = 'following';
 
 const writtenBy = (prefix: string, duties: readonly string[]): RecordRule => ({

@@ -1,4 +1,4 @@
-// Decides how many copies of a workload each zone runs, and who stands in for whom.
+// Replica distribution: decides how many replicas of a workload each zone runs, and where they fail over to.
 //
 // What runs stays where it is, unless a zone may not have it any more, has no room, or too few zones have a copy.
 
@@ -11,18 +11,18 @@ import type { Market } from './offer-selection.ts';
 
 export interface ShareWish {
   readonly replicas: number;
-  /** So many zones each keep a copy of what has two or more. */
+  /** The minimum number of zones with a replica, for workloads with two or more replicas. */
   readonly atLeast: number;
-  /** The zones that may run it, the most wanted first. */
+  /** The zones that may run the workload, in order of preference. */
   readonly zones: readonly string[];
-  /** Those of them that take copies now are neither silent nor being emptied. */
+  /** The allowed zones that accept replicas now: those that are neither unreachable nor being drained. */
   readonly market: Market;
-  /** What may still be spent in an hour, besides what was decided before. */
+  /** The remaining hourly budget, after earlier decisions. */
   readonly money: number;
 }
 
 export interface ShareDecision extends Pick<Shares, 'copies' | 'standIns' | 'prices'> {
-  /** So many copies run nowhere, because they would cost too much. */
+  /** The number of replicas that run nowhere because they would exceed the budget. */
   readonly unpaid: number;
 }
 
@@ -30,11 +30,11 @@ type Before = Partial<Pick<Shares, 'copies' | 'standIns' | 'prices'>>;
 
 const sum = (copies: Copies): number => Object.values(copies).reduce((a, b) => a + b, 0);
 
-/** All zones, in the order of their names, so that equal shares are equal texts. */
+/** Lists all zones sorted by name, so that equal distributions serialise identically. */
 const inOrder = (zones: readonly string[], copies: Copies): Copies =>
   Object.fromEntries([...zones].sort().map((zone) => [zone, copies[zone] ?? 0]));
 
-/** Whether the copies have to be divided anew. Otherwise no zone needs to be asked. */
+/** Whether the replicas must be redistributed. If not, no offers are needed. */
 export function isUnsettled({ copies }: Before, { zones, replicas, ...wish }: ShareWish): boolean {
   if (copies === undefined || zones.length !== Object.keys(copies).length) return true;
   if (zones.some((zone) => copies[zone] === undefined) || sum(copies) !== replicas) return true;
@@ -43,7 +43,7 @@ export function isUnsettled({ copies }: Before, { zones, replicas, ...wish }: Sh
   return canHave && having < Math.min(wish.atLeast, replicas);
 }
 
-/** Copies for which a zone turned out to have no room. */
+/** Replicas for which their zone turned out to have no capacity. */
 const homeless = ({ offers, asked }: Market, copies: Copies): Copies =>
   Object.fromEntries(
     [...(offers ?? [])].flatMap(([zone, { fits, runs }]) => {
@@ -61,7 +61,7 @@ function resized(before: Copies, { replicas, atLeast, market, zones }: ShareWish
   const change = replicas - sum(housed);
   if (change <= 0) return taken(housed, -change, market, Math.min(atLeast, replicas));
   let next = added(housed, change, market);
-  // What fits nowhere waits where it was, and new copies where they would be best.
+  // Replicas that fit nowhere wait in their current zone, and new ones wait in the best zone.
   for (const [zone, count] of Object.entries(waiting)) {
     const back = Math.min(count, replicas - sum(next));
     next = { ...next, [zone]: next[zone]! + back };
@@ -70,7 +70,7 @@ function resized(before: Copies, { replicas, atLeast, market, zones }: ShareWish
   return grown(next, open, replicas - sum(next));
 }
 
-/** Gives zones without a copy one of those that have most. */
+/** Moves replicas from the zones that have the most to zones that have none. */
 function spread(copies: Copies, { replicas, atLeast, zones, market }: ShareWish): Copies {
   const next: Record<string, number> = { ...copies };
   const having = (): number => zones.filter((zone) => next[zone]! > 0).length;
@@ -83,7 +83,7 @@ function spread(copies: Copies, { replicas, atLeast, zones, market }: ShareWish)
   return next;
 }
 
-/** Leaves out new copies that there is no money for, the dearest first. */
+/** Drops new replicas that exceed the budget, the most expensive first. */
 function affordable(before: Copies, next: Copies, prices: Copies, money: number): Copies {
   const result: Record<string, number> = { ...next };
   const grewBy = (zone: string): number => result[zone]! - (before[zone] ?? 0);

@@ -55,7 +55,7 @@ function reportOf(
   return { created: creationOf(claim), hasVolume: hasVolume(claim) };
 }
 
-/** The key is that of the record below this zone's counts: NAMESPACE/RESOURCE/NAME. */
+/** The key is the record's path below this zone's counts prefix: NAMESPACE/RESOURCE/NAME. */
 function reconcile(view: ObjectView, records: Pick<StoreView, 'get'>, path: string): Plan {
   const [namespace = '', resource, name = ''] = path.split('/');
   const self = ownZone(records);
@@ -74,7 +74,7 @@ function reconcile(view: ObjectView, records: Pick<StoreView, 'get'>, path: stri
   return { writes: [], also: { compare: [], success: [write] } };
 }
 
-/** Also of namespaces that are shared no more, and of records whose objects are gone. */
+/** Includes namespaces that are no longer shared, and records whose objects are gone. */
 function allKeys(view: ObjectView, records: StoreView): readonly string[] {
   const prefix = countsPrefix(ownZone(records) ?? '');
   return [

@@ -1,33 +1,33 @@
-// Starts the copies of a lost zone in waves, the most important first, so that they do not all pull their images and
-// start at the same moment. Pure.
+// Staged failover: starts a lost zone's replicas in stages, highest priority first, so that they do not all pull their
+// images and start at the same moment. Pure.
 
 import type { Wave } from '../../../objects/federation/zone-records.ts';
 
-/** A wave has at least so many pods, however little room there is. */
+/** The minimum number of pods in a stage, however little capacity is free. */
 const WAVE_PODS = 20;
-/** The next one starts when this part is ready, or after this time. */
+/** The next stage starts when this fraction of pods is ready, or after `WAVE_MS`. */
 const READY_PART = 0.8;
 const WAVE_MS = 60_000;
-/** How often a wave is looked at. */
+/** How often a stage's progress is checked. */
 const LOOK_MS = 2_000;
 
-/** A workload that runs copies here for a silent zone. */
+/** A workload with replicas that have failed over to this zone. */
 export interface CoveredWorkload {
-  /** Its place in the covering order. */
+  /** The workload's position in the failover order. */
   readonly order: string;
   readonly copies: number;
   readonly ready: number;
 }
 
 export interface NextWave {
-  /** Undefined when all may run. */
+  /** Undefined when all workloads may run. */
   readonly wave: Wave | undefined;
   readonly lookInMs: number | undefined;
 }
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
 
-/** `tenth` is how many pods have room in a tenth of what is free. */
+/** `tenth` is the number of pods that fit in a tenth of the free capacity. */
 export function nextWave(
   workloads: readonly CoveredWorkload[],
   wave: Wave | undefined,

@@ -1,4 +1,4 @@
-// Which pods no other zone runs when this one is emptied, and why. Pure.
+// Lists the pods that no other zone takes over when this zone is drained, with the reasons. Pure.
 
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
@@ -14,7 +14,7 @@ export interface StayingPod {
   readonly why: string;
 }
 
-/** Those of DaemonSets and of the system belong to their machines. */
+/** DaemonSet pods and system pods are left out: they belong to their machines. */
 export const stayingPods = (
   view: ObjectView,
   records: Pick<StoreView, 'get'>,

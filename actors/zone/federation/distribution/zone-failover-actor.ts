@@ -1,4 +1,4 @@
-// The duty that notes which zones are silent, and lets them return in steps. It writes only what changes.
+// The duty that records which zones are unreachable and fails their replicas back in steps. It writes only changes.
 
 import type { Operation, Store } from '../../../../consensus/index.ts';
 import type { Ties } from '../../../../mesh/index.ts';
@@ -16,7 +16,7 @@ import { whileTied } from '../while-federated.ts';
 
 export const STANDINGS_DUTY = 'zone-standings';
 
-/** After a write that failed. */
+/** The delay after a failed write. */
 const RETRY_MS = 1_000;
 
 export interface StandingsParts {
@@ -34,7 +34,7 @@ type StandingsMessage =
   | { readonly type: 'written'; readonly outcome: Result<unknown> };
 
 interface StandingsState extends StandingsArguments {
-  /** When each zone was unheard last. */
+  /** When each zone was last unreachable. */
   readonly broken: Map<string, number>;
   readonly isWriting: boolean;
   readonly stop: () => void;
@@ -42,7 +42,7 @@ interface StandingsState extends StandingsArguments {
 
 const LOOK: StandingsMessage = { type: 'look' };
 
-/** Lets the copies of a zone that fell silent start one wave after the other. */
+/** Starts the replicas of an unreachable zone one stage at a time. */
 function inWaves(
   { objects, store }: StandingsState,
   zone: string,
@@ -53,7 +53,7 @@ function inWaves(
   const { standing } = next;
   if (standing?.state !== 'silent') return next;
   const { wave: before, ...rest } = standing;
-  // Those that run already go on.
+  // Replicas that have already failed over keep running.
   const isNew = known?.state !== 'silent' && (known?.covered ?? 0) < 1;
   if (!isNew && before === undefined) return next;
   const { workloads, tenth } = coveredFor(objects.view, store.view, zone);
@@ -83,7 +83,7 @@ function look(state: StandingsState, ctx: Context<StandingsMessage>): StandingsS
     const { state: standing = 'whole', covered = 0 } = next.standing ?? {};
     ctx.log.info('a zone takes another part', { zone: name, standing, covered });
   }
-  // A part of a millisecond may be too little to move the clock on, and then it would look for ever.
+  // A fraction of a millisecond may not advance the clock, which would make the actor poll forever.
   if (lookInMs < Infinity) ctx.after('look', Math.max(1, Math.ceil(lookInMs)), LOOK);
   if (changes.length === 0) return state;
   const also = { compare: [fenceCompare(fence)], success: changes };

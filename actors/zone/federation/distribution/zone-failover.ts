@@ -1,4 +1,5 @@
-// How this zone stands by another one that falls silent, and how that one takes its copies back. Pure.
+// The failover state that this zone tracks for another zone: when it becomes unreachable, and how it takes its replicas
+// back. Pure.
 //
 //            30 s unheard                 heard                patience over, each minute
 //    (none) --------------> silent ----------------> returning ---------------------------> a quarter less covered
@@ -7,26 +8,28 @@
 
 import type { Standing } from '../../../objects/federation/zone-records.ts';
 
-/** A zone is covered for after it was unheard for this long. */
+/** A zone fails over after it has been unreachable for this long. */
 const SILENT_MS = 30_000;
 const MINUTE_MS = 60_000;
 const DAY_MS = 24 * 60 * MINUTE_MS;
-/** How long a zone must be steady before it takes copies back: longer after each fall of the same day. */
+/**
+ * How long a zone must be continuously reachable before it takes replicas back: longer after each outage within a day.
+ */
 const PATIENCE_MINUTES = [5, 10, 20, 40, 60];
-/** It then takes back this part each minute. */
+/** The fraction of its replicas that the zone then takes back each minute. */
 const STEP = 0.25;
 
-/** How another zone is heard now. */
+/** The current reachability of another zone. */
 export interface Hearing {
   readonly isHeard: boolean;
   readonly forMs: number;
-  /** When it was unheard last, however short, since the Unix epoch; undefined when nobody saw that. */
+  /** When the zone was last unreachable, however briefly, in Unix time; undefined if that was never observed. */
   readonly brokenMs?: number | undefined;
 }
 
 export interface NextStanding {
   readonly standing: Standing | undefined;
-  /** When it changes if the hearing does not; undefined for never. */
+  /** The time until the state changes if reachability stays the same; undefined for never. */
   readonly lookInMs: number | undefined;
 }
 
@@ -42,7 +45,7 @@ export function nextStanding(
 ): NextStanding {
   if (!isHeard) return unheard(known, forMs, nowMs);
   if (known === undefined) return stay(undefined);
-  // It is not steady, or the date is that of a clock that was wrong.
+  // The zone was unreachable in between, or the timestamp comes from a wrong clock.
   const isNew = known.covered > 0 && (brokenMs > known.sinceMs || known.sinceMs > nowMs);
   if (known.state === 'silent' || isNew) {
     const returning = { ...known, state: 'returning', sinceMs: nowMs } as const;
@@ -55,7 +58,7 @@ function unheard(known: Standing | undefined, forMs: number, nowMs: number): Nex
   if (known?.state === 'silent') return stay(known);
   if (forMs < SILENT_MS) return stay(known, SILENT_MS - forMs);
   const lately = (known?.fellMs ?? []).filter((atMs) => atMs > nowMs - DAY_MS);
-  // As long as others run all its copies, another silence moves none.
+  // While other zones run all of the zone's replicas, another outage moves none.
   const isFall = known === undefined || known.covered < 1;
   const fellMs = isFall ? [...lately, nowMs].slice(-PATIENCE_MINUTES.length) : lately;
   const wave = isFall ? undefined : known.wave;
@@ -76,7 +79,7 @@ function returning(known: Standing, nowMs: number): NextStanding {
     const nextMs = known.sinceMs + patienceMs(known) + steps * MINUTE_MS;
     return stay(covered === known.covered ? known : { ...known, covered }, nextMs - nowMs);
   }
-  // Until then, it is remembered that it fell.
+  // The outage is remembered until then.
   const forgottenMs = (known.fellMs.at(-1) ?? 0) + DAY_MS;
   if (forgottenMs <= nowMs) return stay(undefined);
   return stay(known.covered === 0 ? known : { ...known, covered }, forgottenMs - nowMs);

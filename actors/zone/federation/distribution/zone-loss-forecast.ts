@@ -1,4 +1,4 @@
-// What the other zones would run if one were lost or emptied, and whether they have room for it. Pure.
+// Forecasts what the other zones would run if one zone were lost or drained, and whether they have the capacity. Pure.
 
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { Ties } from '../../../../mesh/index.ts';
@@ -18,19 +18,19 @@ export interface MovedWorkload {
   readonly namespace: string;
   readonly name: string;
   readonly copies: number;
-  /** How many more each other zone runs. */
+  /** How many more replicas each other zone runs. */
   readonly to: Readonly<Record<string, number>>;
-  /** How much more it costs for an hour; undefined where nobody has set a price. */
+  /** The additional hourly cost; undefined if no price is set. */
   readonly addedPrice?: number;
 }
 
 export interface Loss {
   readonly workloads: readonly MovedWorkload[];
-  /** Thousandths of processors that are missing for that, by zone. */
+  /** The CPU shortfall in millicores, by zone. */
   readonly missingMillis: Readonly<Record<string, number>>;
 }
 
-/** Where the copies of a zone go; undefined when it runs none. */
+/** Where a zone's replicas fail over to; undefined if it runs none. */
 export function moveOf(
   records: Records,
   shares: Shares,
@@ -57,7 +57,7 @@ export function moveOf(
 const cpuMillisOf = ({ spec }: Stored<'Deployment'>): number =>
   podRequests({ ...spec?.template }).cpuMillis;
 
-/** `freeIn` tells the free thousandths of processors of a zone, if they are known. */
+/** `freeIn` returns a zone's free CPU in millicores, if known. */
 export function lossOf(
   view: ObjectView,
   records: Records,
@@ -92,7 +92,7 @@ export interface PinnedWorkload {
   readonly claims: readonly string[];
 }
 
-/** The Deployments that no other zone runs in place of this one, because their claims have their data there. */
+/** The Deployments that cannot fail over from a zone because their claims have their data there. */
 export const pinnedTo = (
   view: ObjectView,
   records: Records,
@@ -108,7 +108,7 @@ export const pinnedTo = (
     }),
   );
 
-/** Each loss of one zone for which another has too little room now. */
+/** Every single-zone loss for which some other zone currently lacks capacity. */
 export function hardLosses(view: ObjectView, records: Records, ties: Pick<Ties, 'zones'>) {
   const zones = Object.keys(charterOf(records)?.zones ?? {});
   const room = freeRoom(view, records, ties);

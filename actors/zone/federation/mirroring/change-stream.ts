@@ -1,4 +1,4 @@
-// What zones say to each other about shared namespaces, over a stream of the service `follow`.
+// The change stream protocol for mirroring shared namespaces, carried by the `follow` service between zones.
 //
 //   follower --> place                          I have seen everything up to there
 //            <-- list of NAMESPACE              all keys there are, with revisions
@@ -9,14 +9,16 @@
 
 import { z } from 'zod';
 
-/** How far a zone has followed another. */
+/** A cursor: how far a zone has mirrored another zone. */
 export interface Place {
-  /** Of the other zone's log: after a recovery its revisions count anew. */
+  /** The epoch of the other zone's Raft log. Revisions from before and after a recovery are not comparable. */
   readonly epoch: number;
   readonly revision: number;
 }
 
-/** For each namespace the term of the home that told it whole, or 0, and the epoch of that home's log. */
+/**
+ * For each namespace, the term of the home zone that sent it completely (or 0), and the epoch of that zone's Raft log.
+ */
 export type Covered = Record<string, [term: number, epoch: number]>;
 
 export const followHeader = z.discriminatedUnion('type', [
@@ -25,9 +27,12 @@ export const followHeader = z.discriminatedUnion('type', [
     place: z.object({ epoch: z.number(), revision: z.number() }).optional(),
     covered: z.record(z.string(), z.tuple([z.number(), z.number()])),
   }),
-  /** Answered once the asked zone has followed the asking one as far as that. */
+  /** Answered once the receiving zone has mirrored the requesting zone up to this revision. */
   z.object({ type: z.literal('have'), revision: z.number() }),
-  /** Whether the asked zone has ended its copy of that namespace, and which epoch of the asking zone it mirrors. */
+  /**
+   * Asks whether the receiving zone has removed its mirror of the namespace, and which epoch of the requesting zone it
+   * mirrors.
+   */
   z.object({ type: z.literal('lacks'), namespace: z.string() }),
 ]);
 export type FollowHeader = z.infer<typeof followHeader>;
@@ -35,7 +40,7 @@ export type FollowHeader = z.infer<typeof followHeader>;
 const change = z.object({
   key: z.string(),
   revision: z.number(),
-  /** Absent for what is gone. */
+  /** Absent for a deleted key. */
   value: z.string().optional(),
 });
 export type Change = z.infer<typeof change>;
@@ -46,13 +51,13 @@ export const told = z.discriminatedUnion('type', [
     epoch: z.number(),
     namespace: z.string(),
     term: z.number(),
-    /** Whether this zone's own objects may be replaced. */
+    /** Whether the subscriber's own objects may be replaced. */
     isAdopting: z.boolean(),
-    /** If the follower was the home before: up to which revision of its log the new home knew what it wrote. */
+    /** If the subscriber was the previous home zone: the last of its revisions that the new home zone had mirrored. */
     known: z.number(),
-    /** The epoch of the follower's log that the new home had mirrored. */
+    /** The epoch of the subscriber's Raft log that the new home zone had mirrored. */
     knownEpoch: z.number().optional(),
-    /** Each with its revision, and the uid of an object. */
+    /** Each key with its revision and, for an object, its uid. */
     keys: z.array(z.tuple([z.string(), z.number(), z.string()])),
     /** Whether the list ends here. */
     isLast: z.boolean(),
@@ -61,7 +66,7 @@ export const told = z.discriminatedUnion('type', [
     type: z.literal('changes'),
     epoch: z.number(),
     changes: z.array(change),
-    /** Everything up to this revision has been told now. */
+    /** All changes up to this revision have now been sent. */
     reached: z.number().optional(),
   }),
 ]);

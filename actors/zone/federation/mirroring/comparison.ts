@@ -1,4 +1,4 @@
-// Compares the whole list of a namespace with what this zone has of it. Pure.
+// Compares the publisher's full list of a namespace with this zone's mirror. Pure.
 //
 // A list may delete, so it has a brake: a home that came back without its data must not empty the other zones.
 
@@ -10,32 +10,34 @@ import { isMadeEverywhere } from '../../../objects/federation/mirrored-kinds.ts'
 import { readOrigin } from '../../../objects/federation/mirror-origins.ts';
 import { prefixesOf, rangeOf } from './published-keys.ts';
 
-/** A list that lacks more copies than this, and more than that part of all, deletes none by itself. */
+/**
+ * If a list lacks more mirrored objects than this, and more than `LACKING_PART` of all, none is deleted automatically.
+ */
 const LACKING_LIMIT = 10;
 const LACKING_PART = 1 / 5;
 
 export interface Listed {
-  /** The zone that told the list. */
+  /** The zone that published the list. */
   readonly teller: string;
   readonly namespace: string;
   readonly isHome: boolean;
   readonly keys: ReadonlyMap<string, { readonly revision: number; readonly uid: string }>;
   /** Whether this zone's own objects may be taken over. */
   readonly isAdopting: boolean;
-  /** Whether the teller's log is the one that was followed before. */
+  /** Whether the publisher's Raft log is the same one that was mirrored before. */
   readonly isSameLog: boolean;
 }
 
 export interface Comparison {
-  /** This zone has its own objects there. */
+  /** Keys at which this zone has objects of its own. */
   readonly conflicts: readonly string[];
-  /** New, or in another version here. */
+  /** Keys that are missing here, or have a different revision. */
   readonly wanted: readonly string[];
-  /** Here, and gone there. */
+  /** Keys that exist here but not at the publisher. */
   readonly lacking: readonly string[];
-  /** Whether a person has to say that they may go. */
+  /** Whether an operator must approve their deletion. */
   readonly isBraked: boolean;
-  /** Kinds that this program does not know. */
+  /** Kinds that this version of Skein does not know. */
   readonly unknown: readonly string[];
 }
 
@@ -56,7 +58,7 @@ export function compare(view: ObjectView, records: StoreView, listed: Listed): C
     const origin = readOrigin(records, at);
     const here: KubernetesObject | undefined = view.get(key.kind, key.namespace, key.name);
     const isHere = here !== undefined;
-    // Each home counts revisions of its own.
+    // Each home zone has its own revision numbers.
     const isNewest = origin?.revision === revision && origin.home === teller;
     const isStrange = isHere && origin === undefined && here.metadata?.uid !== uid;
     const isOwn = isStrange && !isMadeEverywhere(key) && !isAdopting;

@@ -1,4 +1,4 @@
-// What becomes of a home's objects when another zone becomes the home: they are its copies from then on.
+// Turns a former home zone's objects into mirrored objects when another zone becomes the home zone.
 //
 // Only what the new home knew of counts. What was made here later is in no other zone, so nobody may delete it.
 
@@ -18,7 +18,7 @@ import type { Change } from './change-stream.ts';
 import { coveredOf, placeOf } from './stream-cursor.ts';
 import { rangeOf } from './published-keys.ts';
 
-/** From whom this zone took a namespace, and how far it had followed that zone by then. */
+/** Records from which zone this zone took over a namespace, and how far it had mirrored that zone by then. */
 export const takenPrefix = `${zonesPrefix}taken/`;
 
 type Records = Pick<StoreView, 'get'>;
@@ -41,7 +41,10 @@ export const takenChange = (records: Records, namespace: string, zone: string): 
   return { key: takenPrefix + namespace, revision: 0, value: JSON.stringify(taken) };
 };
 
-/** Up to which revision of its log this zone knew what that one wrote as the home; 0 when it was not the last home. */
+/**
+ * The last revision of `zone` that this zone had mirrored when it took over the namespace; 0 if `zone` was not the
+ * previous home zone.
+ */
 export function knownOf(records: Records, namespace: string, zone: string): Known {
   const kv = records.get(takenPrefix + namespace);
   const taken = kv === undefined ? undefined : (JSON.parse(kv.value) as Taken);
@@ -49,13 +52,16 @@ export function knownOf(records: Records, namespace: string, zone: string): Know
   return { known: taken.revision, ...(taken.epoch !== undefined && { knownEpoch: taken.epoch }) };
 }
 
-/** At the former home: the last revision that the new home knew. Of an epoch that it never accepted, it knew none. */
+/**
+ * At the former home zone: the last revision that the new home zone knew. It knew none of an epoch that it never
+ * accepted.
+ */
 export function lastKnown(records: Records, { known, knownEpoch }: Known): number {
   const isSameEpoch = knownEpoch === undefined || knownEpoch === epochOf(records);
   return isSameEpoch ? known : Math.min(known, records.get(epochKey)?.modRevision ?? known);
 }
 
-/** Where the store has what is followed of a namespace. */
+/** The store prefixes of a namespace's mirrored kinds. */
 export const prefixesByKind = (namespace: string): readonly (readonly [KindName, string])[] =>
   followedKinds.map((kind) => [
     kind,
@@ -64,7 +70,7 @@ export const prefixesByKind = (namespace: string): readonly (readonly [KindName,
       : storePrefix(kind, namespace),
   ]);
 
-/** Makes copies of the objects that the new home knew. Its list then says in which version it has them, if at all. */
+/** Marks the objects that the new home zone knew as mirrored. Its list then shows which version it has, if any. */
 export function formerOriginals(
   view: ObjectView,
   records: StoreView,

@@ -1,26 +1,26 @@
-// What a zone found in the way when it followed a namespace. It writes this into its log, and tells the home.
+// Conflicts that a zone found while mirroring a namespace. The zone stores them and publishes them to the home zone.
 
 import type { StoreView } from '../../../../consensus/index.ts';
 import { formatObjectKey, parseStoreKey } from '../../../objects/store/object-keys.ts';
 import { zonesPrefix } from '../../../objects/federation/charter.ts';
 import type { Change } from './change-stream.ts';
 
-/** Names for people, at most `NAMES_LIMIT` of them. */
+/** Names to show to users, at most `NAMES_LIMIT` of them. */
 export interface Named {
   readonly names: readonly string[];
   readonly count: number;
 }
 
 export interface Finding {
-  /** The zone has its own objects with these names, and follows nothing until somebody decides. */
+  /** The zone has its own objects with these names, and mirrors nothing until an operator decides. */
   readonly conflicts?: Named | undefined;
-  /** The home's list lacks these. They stay until somebody accepts that. */
+  /** Objects that the home zone's list lacks. They stay until an operator accepts their deletion. */
   readonly lacking?: Named | undefined;
   /** The home zone was restored or recovered, and `lacking` names what it would roll back. Nothing is mirrored. */
   readonly isRollback?: true | undefined;
-  /** Why some could not be written. */
+  /** Why some objects could not be written. */
   readonly refused?: Named | undefined;
-  /** Kinds that the zone's program does not know. */
+  /** Kinds that the zone's version of Skein does not know. */
   readonly unknown?: Named | undefined;
 }
 
@@ -34,7 +34,7 @@ export const named = (names: readonly string[]): Named | undefined =>
 export const listed = ({ names, count }: Named): string =>
   names.join(', ') + (count > names.length ? ` and ${count - names.length} more` : '');
 
-/** The objects with these keys in the store, without their namespace. */
+/** The names of the objects with these store keys, without their namespace. */
 const namesOf = (keys: readonly string[]): readonly string[] =>
   keys.flatMap((at) => {
     const key = parseStoreKey(at);
@@ -44,11 +44,11 @@ const namesOf = (keys: readonly string[]): readonly string[] =>
 export const findingsPrefix = `${zonesPrefix}findings/`;
 export const findingKey = (zone: string, namespace: string): string =>
   `${findingsPrefix}${zone}/${namespace}`;
-/** What copies in a zone need there and do not find. */
+/** Records the dependencies that mirrored objects need in a zone and that are missing there. */
 export const needsPrefix = `${zonesPrefix}needs/`;
 export const needsKey = (zone: string, namespace: string): string =>
   `${needsPrefix}${zone}/${namespace}`;
-/** A person has decided that what the home lacks may go. */
+/** Records that an operator has accepted the deletion of the objects that the home zone lacks. */
 export const acceptedPrefix = `${zonesPrefix}accepted/`;
 export const acceptedKey = (namespace: string): string => `${acceptedPrefix}${namespace}`;
 
@@ -70,7 +70,7 @@ export interface Found {
   readonly refused?: ReadonlyMap<string, string>;
 }
 
-/** The record, which is gone when nothing is in the way. */
+/** Writes the conflict record, or deletes it if there is no conflict. */
 export function findingChange(zone: string, namespace: string, found: Found): Change {
   const finding: Finding = {
     conflicts: named(namesOf(found.conflicts ?? [])),

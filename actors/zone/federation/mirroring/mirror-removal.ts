@@ -1,4 +1,4 @@
-// Ends the copies of namespaces that this zone does not take part in any more.
+// Removes the mirrors of namespaces that are no longer shared with this zone.
 //
 // Data stays: a claim with a volume becomes this zone's own, and so does its namespace. The same holds for what was
 // here before it was shared.
@@ -25,17 +25,20 @@ import type { WriterParts } from './mirror-writer.ts';
 import { createWriter } from './mirror-writer.ts';
 
 export interface Leaving {
-  /** Copies that go. */
+  /** Mirrored objects to delete. */
   readonly ending: readonly string[];
-  /** Copies that stay as this zone's own. */
+  /** Mirrored objects that become this zone's own. */
   readonly kept: readonly string[];
   /** Keys whose origin records outlived their objects. */
   readonly orphaned: readonly string[];
-  /** The namespaces that this zone writes now, with the zones that did before. */
+  /** The namespaces whose home zone is now this zone, each with its previous home zone. */
   readonly taken: ReadonlyMap<string, string>;
 }
 
-/** What becomes of the copies that nobody tells about any more. A zone that left all others keeps what it has. */
+/**
+ * Decides what happens to mirrored objects that no zone publishes any more. A zone that has left the federation keeps
+ * its objects.
+ */
 export function leavingOf(view: ObjectView, records: StoreView): Leaving {
   const self = ownZone(records);
   const { zones = {} } = charterOf(records) ?? {};
@@ -57,12 +60,12 @@ export function leavingOf(view: ObjectView, records: StoreView): Leaving {
       continue;
     }
     const isRunElsewhere = runsElsewhere(records, key);
-    // What stays with an earlier home was told by that one.
+    // An object that stays with an earlier home zone was published by that zone.
     if (sharing?.isHome === true && !isRunElsewhere) {
       taken.set(namespaceOf(key), origin.home);
     }
     const isRunThere = RUNS_ONCE.has(key.kind) && origin.isActedOnHere !== true;
-    // Nobody else starts what another zone may still run.
+    // Do not start a workload that another zone may still be running.
     if (sharing?.isHome === true && isRunThere && Object.hasOwn(zones, origin.home)) continue;
     const isOurs =
       sharing?.isHome === true ||
@@ -94,7 +97,7 @@ export async function leaveNamespaces(parts: WriterParts): Promise<void> {
   const { ending, kept, orphaned, taken } = leavingOf(objects.view, store.view);
   const gone = (key: string): Change => ({ key, revision: 0 });
   const changes = [
-    // First: once the origins are gone, nobody can tell any more.
+    // Record this first: it cannot be derived once the origin records are gone.
     ...[...taken].map(([namespace, zone]) => takenChange(store.view, namespace, zone)),
     ...ending.map(gone),
     ...[...kept, ...orphaned].map((key) => gone(originsPrefix + key)),

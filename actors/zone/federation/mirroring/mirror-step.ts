@@ -1,4 +1,4 @@
-// Decides what one told change writes into this zone's log. Pure.
+// Decides what one received change writes to this zone's store. Pure.
 //
 //                      nothing here    a copy                       this zone's own
 //   it is there        create          update, or replace it        leave it, or take it over
@@ -24,7 +24,7 @@ import { copyOf } from './mirrored-object.ts';
 import type { Change } from './change-stream.ts';
 
 export interface Here {
-  /** The zone that tells. */
+  /** The publishing zone. */
   readonly teller: string;
   readonly view: ObjectView;
   readonly records: StoreView;
@@ -35,13 +35,13 @@ export interface Here {
 
 export interface Step extends Pick<Transaction, 'compare' | 'success'> {
   readonly writes: readonly ObjectWrite[];
-  /** The change is not done yet: decide again once this is written. */
+  /** The change is not complete yet: decide again once this step is written. */
   readonly isFirst?: true;
 }
 
 const NOTHING: Step = { writes: [], compare: [], success: [] };
 
-/** A sentence when this zone cannot take it. */
+/** Returns an error message if this zone cannot apply the change. */
 export function stepOf(here: Here, change: Change): Step | string {
   const key = parseStoreKey(change.key);
   if (key === undefined) return recordStep(here.records, change);
@@ -59,10 +59,10 @@ export function stepOf(here: Here, change: Change): Step | string {
     return `this zone has its own ${formatObjectKey(key)}`;
   }
   const known = origin === undefined ? uid : (origin.uid ?? present.metadata?.uid);
-  // The home has another object of that name now, so what belonged to the old one must go with it.
+  // The home zone now has a different object with this name, so the old object's dependents must be deleted with it.
   if (known !== uid && !isAdoptedByNewHome(here, origin, present, told))
     return { ...removal(here, kind, present, change.key), isFirst: true };
-  // The other zone became the home, and what runs once here stays here.
+  // The other zone has become the home zone, and run-once workloads that started here stay here.
   const isActedOnHere = origin?.isActedOnHere ?? (isSame && RUNS_ONCE.has(kind));
   return updateStep(here, key, told, present, change, isActedOnHere);
 }
@@ -77,7 +77,7 @@ const isAdoptedByNewHome = (
   (origin?.home !== teller || origin.revision === 0) &&
   present.metadata?.creationTimestamp === told.metadata?.creationTimestamp;
 
-/** Counts and shares are kept as they were told. */
+/** Count and distribution records are stored exactly as received. */
 function recordStep(records: StoreView, { key, value }: Change): Step {
   const known = records.get(key)?.value;
   if (known === value) return NOTHING;
@@ -104,7 +104,7 @@ function goneStep(
   return { ...NOTHING, success: [{ type: 'delete', key: originKey(storeKey) }] };
 }
 
-/** Ends a copy. What a finalizer keeps is marked, and is no copy any more. */
+/** Deletes a mirrored object. If a finalizer holds it, it is marked for deletion and is no longer a mirrored object. */
 export function removal(
   { records, view, nowMs }: Pick<Here, 'records' | 'view' | 'nowMs'>,
   kind: KindId,
@@ -129,7 +129,7 @@ export function removal(
   };
 }
 
-/** As clients delete a namespace: its collector empties it first. */
+/** Deletes a namespace as a client would: the namespace collector empties it first. */
 function ending(namespace: Namespace, nowMs: number): ObjectWrite {
   const marks = { deletionTimestamp: timestamp(nowMs), deletionGracePeriodSeconds: 0 };
   const object: Namespace = {
@@ -150,7 +150,7 @@ const contextOf = (
   seed: `${metadata?.namespace ?? ''}/${metadata?.name ?? ''}`,
 });
 
-/** With addresses and ports of this zone. A port that is taken here is replaced by a free one. */
+/** Allocates this zone's addresses and ports. A port that is taken here is replaced by a free one. */
 function addressed(
   here: Here,
   service: Service,

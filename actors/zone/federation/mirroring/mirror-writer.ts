@@ -1,4 +1,4 @@
-// Writes told changes into this zone's log: in transactions as large as allowed, with the place in the feed.
+// Writes received changes to this zone's store, in transactions as large as allowed, together with the stream cursor.
 
 import { OPERATIONS_LIMIT } from '../../../../consensus/index.ts';
 import type { Operation, Store } from '../../../../consensus/index.ts';
@@ -16,9 +16,9 @@ import type { Change } from './change-stream.ts';
 
 export const FOLLOWING_DUTY = 'following';
 
-/** The fence, the place, and what one Service may need. */
+/** Space reserved in each transaction for the fence, the cursor, and what one Service may need. */
 const ROOM = 30;
-/** So often a write is tried again when others were faster. */
+/** The maximum number of attempts when a write conflicts with others. */
 const TRIES_LIMIT = 20;
 const PAUSE_MS = 20;
 
@@ -30,15 +30,15 @@ export interface WriterParts {
 }
 
 export interface Batch {
-  /** The zone that told them. */
+  /** The zone that published the changes. */
   readonly teller: string;
   readonly changes: readonly Change[];
-  /** Written with the last of them, if anything is written at all. */
+  /** Operations to write with the last change, if anything is written at all. */
   readonly last: readonly Operation[];
   readonly isAdopting: (namespace: string) => boolean;
 }
 
-/** The changes that this zone cannot take, with the reasons, by key. */
+/** The changes that this zone cannot apply, with the reasons, by key. */
 export type Refused = ReadonlyMap<string, string>;
 
 export interface Writer {
@@ -47,7 +47,7 @@ export interface Writer {
 }
 
 interface Group {
-  /** How many changes it covers. */
+  /** The number of changes in the group. */
   readonly count: number;
   readonly step: Step;
   readonly refused: Refused;
@@ -84,7 +84,7 @@ export function createWriter({ store, objects, clock, fence }: WriterParts): Wri
         continue;
       }
       const isLarge = next.writes.some(({ object }) => sizeOf(object) > BURST_BYTES);
-      // Quotas and addresses are counted from what is written.
+      // Quotas and addresses are computed from committed objects, so such a change needs its own transaction.
       const isAlone =
         isLarge || next.isFirst === true || next.writes.length > 1 || next.compare.length > 0;
       const isEmpty = step.writes.length + step.success.length === 0;

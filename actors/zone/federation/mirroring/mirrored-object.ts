@@ -1,4 +1,4 @@
-// The copy of an object as another zone keeps it: what the home says, beside what is each zone's own. Pure.
+// Builds a mirrored object: merges the home zone's fields with the fields that each zone owns. Pure.
 
 import type {
   Namespace,
@@ -32,7 +32,10 @@ function annotationsOf(told: Annotations = {}, here: Annotations = {}): Annotati
   return all.length === 0 ? undefined : Object.fromEntries(all);
 }
 
-/** Owners are left to the home: it says when an object goes. Finalizers are of those who act here. */
+/**
+ * Owner references are left to the home zone, which decides when an object is deleted. Finalizers belong to the local
+ * controllers.
+ */
 function metadataOf(told: ObjectMeta, here: ObjectMeta): ObjectMeta {
   const { resourceVersion: _version, ownerReferences: _owners, finalizers: _kept, ...said } = told;
   const { resourceVersion, ownerReferences, finalizers, uid = told.uid } = here;
@@ -43,7 +46,7 @@ function metadataOf(told: ObjectMeta, here: ObjectMeta): ObjectMeta {
   ) as ObjectMeta;
 }
 
-/** A zone gives its own addresses and ports. That there is to be no address holds everywhere. */
+/** Each zone allocates its own addresses and ports. A headless Service is headless in every zone. */
 function serviceSpec(told: ServiceSpec, here: ServiceSpec | undefined): ServiceSpec {
   const { clusterIP, clusterIPs, healthCheckNodePort: _port, ipFamilies: _here, ...said } = told;
   const own =
@@ -59,7 +62,7 @@ function serviceSpec(told: ServiceSpec, here: ServiceSpec | undefined): ServiceS
     const kept = here === undefined ? nodePort : known?.nodePort;
     return kept === undefined ? port : { ...port, nodePort: kept };
   });
-  // This zone may have fewer families than the home.
+  // This zone may have fewer IP families than the home zone.
   const ipFamilyPolicy =
     told.ipFamilyPolicy === 'RequireDualStack' ? 'PreferDualStack' : told.ipFamilyPolicy;
   const families = { ipFamilyPolicy, ipFamilies: here?.ipFamilies };
@@ -69,7 +72,7 @@ function serviceSpec(told: ServiceSpec, here: ServiceSpec | undefined): ServiceS
   ) as ServiceSpec;
 }
 
-/** The part of the spec that the home decides. */
+/** The part of the spec that the home zone decides. */
 function saidBy(kind: KindId, told: KubernetesObject, here: KubernetesObject | undefined) {
   if (kind === 'Service') {
     const spec = serviceSpec((told as Service).spec ?? {}, (here as Service | undefined)?.spec);
@@ -89,8 +92,8 @@ function saidBy(kind: KindId, told: KubernetesObject, here: KubernetesObject | u
 }
 
 /**
- * The next state of the copy, as this zone would take it from a user. `here` is what it has now. Returns a sentence
- * when it is not valid here, as may happen between versions.
+ * The next state of the mirrored object, prepared as if a user had written it here. `here` is its current state.
+ * Returns an error message if the object is invalid here, which can happen between versions.
  */
 export function copyOf(
   kind: KindId,
@@ -98,7 +101,7 @@ export function copyOf(
   here: KubernetesObject | undefined,
 ): ObjectTypes[KindId] | string {
   const metadata = metadataOf(told.metadata ?? {}, here?.metadata ?? {});
-  // Nobody acts on it here, so it is only shown.
+  // No controller acts on the object here, so it is only displayed.
   if (isCustom(kind) || partOf(kind) === 'home') return { ...told, metadata };
   const creation = { nowMs: 0, uid: metadata.uid ?? '' };
   const given = { ...saidBy(kind, told, here), metadata };

@@ -1,4 +1,4 @@
-// The duty that follows all other zones: one stream to each that shares a namespace with this one and is heard.
+// The mirroring duty: keeps one change stream open to each reachable zone that shares a namespace with this zone.
 //
 //   a zone is heard --open--> following --broken--> a pause, longer each time --> open again
 
@@ -51,12 +51,12 @@ interface Followed {
 interface FollowingState extends FollowingArguments {
   /** The streams by zone. */
   readonly followed: Map<string, Followed>;
-  /** The failures in a row. */
+  /** The number of consecutive failures, by zone. */
   readonly failures: Map<string, number>;
-  /** The charter by which the streams were opened. */
+  /** The version of the charter under which the streams were opened. */
   charter: number;
   isLeaving: boolean;
-  /** Whether there was another reason to clean up meanwhile. */
+  /** Whether another cleanup became due while one was running. */
   isLeaveDue: boolean;
   readonly unsubscribe: () => void;
 }
@@ -101,7 +101,7 @@ function look(state: FollowingState, ctx: Doing): void {
   const { store, ties, followed } = state;
   const charter = store.view.get(charterKey)?.modRevision ?? 0;
   if (charter !== state.charter) {
-    // What is told and taken depends on it.
+    // The charter determines what is published and accepted, so the streams are reopened.
     for (const { stop } of followed.values()) stop();
     state.charter = charter;
     leave(state, ctx);
@@ -118,7 +118,7 @@ const leavesRecords = ({ store }: FollowingParts, { key, object }: ObjectChange)
   object === undefined &&
   (key.kind === 'Namespace' || store.view.get(originKey(storeKey(key))) !== undefined);
 
-/** Ends the copies of namespaces that this zone has no more, and deletes stale records. */
+/** Removes the mirrors of namespaces that this zone no longer has, and deletes stale records. */
 function leave(state: FollowingState, ctx: Doing): void {
   state.isLeaveDue = state.isLeaving;
   if (state.isLeaving) return;

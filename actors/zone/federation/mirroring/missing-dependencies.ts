@@ -1,4 +1,4 @@
-// What the copies of a namespace need of this zone and do not find: objects that each zone has for itself.
+// Reports missing dependencies: objects that a mirrored namespace needs but that each zone must provide itself.
 
 import type { PersistentVolumeClaim, PodTemplateSpec } from 'kubernetes-types/core/v1.d.ts';
 import type { RoleBinding } from 'kubernetes-types/rbac/v1.d.ts';
@@ -71,7 +71,7 @@ export const needsController = (store: Pick<Store, 'view' | 'watch'>): Controlle
     kinds: [...NEEDING, ...NEEDED],
     keysOf: ({ key, object, previous }) => {
       if (key.namespace === '') return object && previous ? [] : allKeys();
-      // A status needs nothing.
+      // A status update adds no dependency.
       const { generation } = object?.metadata ?? {};
       const isOfStatus = generation !== undefined && generation === previous?.metadata?.generation;
       return isOfStatus ? [] : [key.namespace];

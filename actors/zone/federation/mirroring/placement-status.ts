@@ -1,4 +1,4 @@
-// Keeps the status of each Placement whose namespace this zone writes: who follows it, and what is in the way.
+// Maintains the status of each Placement whose home zone is this zone: which zones mirror it, and their conflicts.
 
 import type { Store, StoreView } from '../../../../consensus/index.ts';
 import { prefixEnd } from '../../../../consensus/index.ts';
@@ -27,7 +27,7 @@ interface Verdict {
   readonly message: string;
 }
 
-/** What a zone found in the way, with the remedy. */
+/** Describes a zone's mirroring conflict, with the remedy. */
 function troubleOf(
   zone: string,
   home: string,

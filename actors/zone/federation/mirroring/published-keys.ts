@@ -1,4 +1,4 @@
-// What one zone tells another: which namespaces, and which keys of them. Pure.
+// Decides which namespaces and keys one zone publishes to another. Pure.
 
 import { prefixEnd } from '../../../../consensus/index.ts';
 import type { KeyValue, RangeOptions, StoreView } from '../../../../consensus/index.ts';
@@ -16,7 +16,7 @@ import { findingKey, needsKey } from './mirror-conflict.ts';
 
 type Records = Pick<StoreView, 'get'>;
 
-/** Whether both this zone and that one have the namespace. */
+/** Whether both this zone and `zone` have the namespace. */
 export function isSharedWith(view: Records, namespace: string, zone: string): boolean {
   const sharing = sharingOf(view, namespace);
   return sharing !== undefined && (sharing.home === zone || sharing.among.includes(zone));
@@ -32,14 +32,17 @@ export function sharedWith(view: Records, zone: string): ReadonlyMap<string, num
 
 const CONTENT_KINDS = followedKinds.filter((kind) => kind !== 'Namespace');
 
-/** What `self` says of a namespace whoever is its home: how much runs there, and what it could not follow. */
+/**
+ * The prefixes that `self` publishes for a namespace even if it is not the home zone: what runs there, and what it
+ * could not mirror.
+ */
 const ownPrefixes = (self: string, namespace: string): readonly string[] => [
   `${countsPrefix(self)}${namespace}/`,
   findingKey(self, namespace),
   needsKey(self, namespace),
 ];
 
-/** All prefixes of what the zone `teller` may say of a namespace, in the order in which it should be written. */
+/** All prefixes that the zone `teller` may publish for a namespace, in the order in which they should be written. */
 export const prefixesOf = (
   teller: string,
   namespace: string,
@@ -55,7 +58,7 @@ export const prefixesOf = (
   ...ownPrefixes(teller, namespace),
 ];
 
-/** The keys under a prefix, or the one key that it is. */
+/** The keys under a prefix, or the single key if the prefix is a complete key. */
 export const rangeOf = (
   view: Pick<StoreView, 'range'>,
   prefix: string,
@@ -63,7 +66,7 @@ export const rangeOf = (
 ): readonly KeyValue[] =>
   view.range(prefix, prefix.endsWith('/') ? prefixEnd(prefix) : `${prefix}\0`, options).kvs;
 
-/** The namespace that a key is about, if the zone `teller` is the one that says what it holds. */
+/** The namespace that a key belongs to, if the zone `teller` is the authority for that key. */
 export function namespaceTold(view: Records, teller: string, key: string): string | undefined {
   const object = parseStoreKey(key);
   if (object !== undefined) {
@@ -84,7 +87,7 @@ function sharedBy(view: Records, namespace: string, home: string): string | unde
   return sharingOf(view, namespace)?.home === home ? namespace : undefined;
 }
 
-/** What others are told of this key now; undefined when it is gone, or each zone's own. */
+/** The value to publish for this key; undefined if the key is deleted or is local to each zone. */
 export function toldValue(
   kv: KeyValue | undefined,
   view: Pick<ObjectView, 'parsed'>,

@@ -1,4 +1,4 @@
-// Answers other zones that follow this one. Every peer can.
+// Serves the zones that mirror this zone. Any peer can do so.
 
 import type { Duplex } from 'node:stream';
 import { prefixEnd } from '../../../../consensus/index.ts';
@@ -13,7 +13,7 @@ import { followedPrefix } from '../../../objects/federation/home-zone.ts';
 import { coveredOf, placeOf } from './stream-cursor.ts';
 import { tellZone } from './publisher.ts';
 
-/** Whoever asks whether this zone has something waits no longer. */
+/** The longest that a `have` request waits for this zone to catch up. */
 const HAVE_MS = 1_000;
 
 export interface FollowServiceParts {
@@ -24,7 +24,7 @@ export interface FollowServiceParts {
   readonly log: Logger;
 }
 
-/** Resolves with true once this zone has followed the other one that far. */
+/** Resolves with true once this zone has mirrored the other zone up to the revision. */
 function hasFollowed({ store, clock }: FollowServiceParts, zone: string, revision: number) {
   const key = followedPrefix + zone;
   const isThere = (): boolean => (placeOf(store.view, zone)?.revision ?? 0) >= revision;

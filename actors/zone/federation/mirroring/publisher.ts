@@ -1,4 +1,4 @@
-// Tells another zone what changes in the namespaces that both have: one stream for each zone that follows this one.
+// The publisher: streams the changes in shared namespaces to another zone, with one stream per subscribing zone.
 //
 //   log --watch--> keys that changed --value by then--> changes --> the other zone
 //
@@ -22,16 +22,16 @@ import { knownOf } from './former-home.ts';
 import { namespaceTold, prefixesOf, rangeOf, sharedWith, toldValue } from './published-keys.ts';
 import { createWake } from './wakeup.ts';
 
-/** More changed keys are not remembered: all namespaces are listed again. */
+/** If more keys than this have changed, they are dropped and all namespaces are listed again. */
 const CHANGED_LIMIT = 50_000;
-/** The keys of one part of a list. */
+/** The maximum number of keys in one page of a list. */
 const KEYS_LIMIT = 5_000;
-/** One message has at most so many changes, and ends once it is this long. */
+/** A message has at most this many changes, and ends once it reaches `MESSAGE_LENGTH_LIMIT`. */
 const CHANGES_LIMIT = 40;
 const MESSAGE_LENGTH_LIMIT = 256 * 1024;
-/** What changes again within this time is told once. */
+/** Changes to a key within this time are coalesced. */
 const PAUSE_MS = 20;
-/** A list is read with a quorum, which answers within this time. */
+/** The timeout of the quorum read that precedes a list. */
 const BARRIER_MS = 2_000;
 
 export interface TellerParts {
@@ -56,7 +56,7 @@ export async function tellZone(
   const epoch = epochOf(records);
   const self = ownZone(records) ?? '';
   const isKnown = from.place?.epoch === epoch;
-  /** The namespaces that the other zone has whole, with their terms. */
+  /** The namespaces that the other zone has mirrored completely, with their terms. */
   const covered = new Map(
     Object.entries(from.covered).flatMap(([namespace, [term, of]]) =>
       isKnown && of === epoch ? [[namespace, term]] : [],
@@ -65,7 +65,7 @@ export async function tellZone(
   const changed = new Set<string>();
   let reached = isKnown ? from.place.revision : records.revision();
   let ended: unknown;
-  /** Whether the log has forgotten changes that were not told. */
+  /** Whether changes that were not yet sent have been compacted. */
   let isBehind = false;
 
   const note = (key: string): void => {
@@ -169,7 +169,7 @@ export async function tellZone(
     while (ended === undefined) {
       if (isBehind) {
         isBehind = false;
-        // What was missed is found in the lists.
+        // Listing again recovers the missed changes.
         covered.clear();
         reached = records.revision();
         watch();

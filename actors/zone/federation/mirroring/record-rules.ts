@@ -1,4 +1,5 @@
-// What the following of other zones may write, and what users may not: copies belong to their home.
+// Write rules for mirroring: what the mirroring duty may write, and that users may change mirrored objects only in
+// their home zone.
 
 import type { Behalf } from '../../../objects/store/write-origin.ts';
 import type { ObjectWrite } from '../../../objects/objects.ts';
@@ -18,7 +19,7 @@ import { FOLLOWING_DUTY } from './mirror-writer.ts';
 
 type Records = Pick<StoreView, 'get'>;
 
-/** Resource of the API through which a person accepts that copies go. */
+/** The API resource through which an operator accepts the deletion of mirrored objects. */
 export const ACCEPTANCES = 'acceptances';
 
 const isFollowing = (behalf: Behalf | undefined): boolean =>
@@ -49,7 +50,9 @@ export const followingRules: readonly RecordRule[] = [
   },
 ];
 
-/** Why the duty may not write this object: it writes copies, in namespaces whose home is elsewhere. */
+/**
+ * Why the duty may not write this object: it may write only mirrored objects, in namespaces with a remote home zone.
+ */
 export function refuseCopying(
   key: ObjectKey,
   type: ObjectWrite['type'],
@@ -65,7 +68,7 @@ export function refuseCopying(
   return `no other zone writes the namespace ${namespace} for this one`;
 }
 
-/** Why a user may not write this object here: it is a copy, or would be missing at the home. */
+/** Why a user may not write this object here: it is mirrored, or the home zone would not have it. */
 export function refuseAtCopy(object: ProposedObject, records: Records): string | undefined {
   const { key, type } = object;
   const { kind } = key;
@@ -77,7 +80,7 @@ export function refuseAtCopy(object: ProposedObject, records: Records): string |
     type === 'create'
       ? isAuthored(kind, object.after()!)
       : originOf(records, storeKey(key)) !== undefined;
-  // Each zone says how its own part does.
+  // Each zone writes the status of its own part.
   const isOwnStatus = partOf(kind) === 'everywhere' && object.isOfStatus();
   return isCopy && !isOwnStatus
     ? `the namespace ${namespace} is written in zone ${sharing.home}: ask a peer there`

@@ -37,7 +37,7 @@ export function altersObject(view: ObjectView, records: StoreView, change: Chang
   return typeof mirror !== 'string' && !sameValue(contentOf(mirror), contentOf(present));
 }
 
-/** The zones that wait for a decision, as far as this one knows. */
+/** The zones that wait for an operator's decision on a rollback, as far as this zone knows. */
 export const pendingRollbacks = (records: StoreView) =>
   Object.keys(charterOf(records)?.namespaces ?? {}).flatMap((namespace) => {
     const { among = [], home = '' } = sharingOf(records, namespace) ?? {};

@@ -1,4 +1,4 @@
-// The duty that asks for the namespaces with a Placement in the charter, and gives them back without one.
+// The duty that registers namespaces with a Placement in the charter, and removes them when the Placement is gone.
 
 import { z } from 'zod';
 import { epochKey, epochOf, prefixEnd } from '../../../../consensus/index.ts';
@@ -24,7 +24,7 @@ import type { FollowHeader } from './change-stream.ts';
 import { droppedBy, spreadIn, spreadOf } from './spreading.ts';
 
 const SPREADING_DUTY = 'spreading';
-/** What could not be changed, or waits for another zone, is looked at again after this time. */
+/** The retry delay for a change that failed or waits for another zone. */
 const AGAIN_MS = 5_000;
 const ANSWER_MS = 2_000;
 
@@ -45,7 +45,7 @@ type SpreadingMessage =
 
 interface SpreadingState extends SpreadingArguments {
   isBusy: boolean;
-  /** Whether something changed while it was busy. */
+  /** Whether something changed while the actor was busy. */
   isStale: boolean;
   readonly unsubscribe: () => void;
 }
@@ -54,7 +54,7 @@ type Doing = Context<SpreadingMessage>;
 
 const LOOK: SpreadingMessage = { type: 'look' };
 
-/** What runs in a zone says when it may leave. */
+/** A zone's replica counts determine when it may leave a namespace. */
 const isCount = (key: string): boolean => key.startsWith(`${zonesPrefix}counts/`);
 
 const endsOrigin = (type: string, key: string): boolean =>

@@ -1,4 +1,4 @@
-// What the Placement of a namespace asks of the charter. Pure.
+// Derives the charter change that a namespace's Placement requires. Pure.
 //
 //   Placement --> the namespace is shared by its home with these zones
 //   a zone that is not wanted any more leaves once nothing of the namespace runs there, and it has no data in use
@@ -25,20 +25,20 @@ import type { Counts } from '../../../objects/federation/zone-records.ts';
 export type Spread =
   /** The charter is as it should be. */
   | { readonly type: 'done' }
-  /** Only these zones are to have it; `all` includes those that join later. */
+  /** Only these zones should have the namespace; `all` includes zones that join later. */
   | {
       readonly type: 'share';
       readonly zones: readonly string[] | 'all';
       readonly leaving: readonly string[];
     }
-  /** Only the home has it. */
+  /** Only the home zone has the namespace. */
   | { readonly type: 'end' }
-  /** The namespace is gone. These have to learn it first. */
+  /** The namespace is deleted. These zones have to learn that first. */
   | { readonly type: 'wait'; readonly for: readonly string[] };
 
 const DONE: Spread = { type: 'done' };
 
-/** The zones that the Placement names and the charter knows, with this one, which writes the namespace. */
+/** The zones that the Placement names and the charter knows, plus this zone, which is the home zone. */
 function wantedOf(
   view: ObjectView,
   namespace: string,
@@ -53,7 +53,7 @@ function wantedOf(
   return [...new Set([...known, self])].sort();
 }
 
-/** Whether copies of Deployments run in that zone, as far as it told. */
+/** Whether that zone has reported running replicas of Deployments. */
 function runsIn(records: StoreView, zone: string, namespace: string): boolean {
   const prefix = `${countsPrefix(zone)}${namespace}/deployments/`;
   return records
@@ -76,7 +76,7 @@ function hasDataIn(view: ObjectView, records: StoreView, zone: string, namespace
 const isJobFinished = ({ status }: Job): boolean =>
   ['Complete', 'Failed'].some((type) => isConditionTrue(status?.conditions, type));
 
-/** Whether that zone, as an earlier home, still runs something that no other zone may start. */
+/** Whether that zone, as an earlier home zone, still runs a workload that no other zone may start. */
 const runsOnceIn = (
   view: ObjectView,
   records: StoreView,

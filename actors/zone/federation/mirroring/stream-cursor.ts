@@ -1,4 +1,4 @@
-// How far this zone has followed each other one, as its log says.
+// The stored change stream cursors: how far this zone has mirrored each other zone.
 
 import type { Operation, StoreView } from '../../../../consensus/index.ts';
 import { coveredPrefix, followedPrefix } from '../../../objects/federation/home-zone.ts';
@@ -20,11 +20,11 @@ export const placePut = (zone: string, place: Place): Operation => ({
   value: JSON.stringify(place),
 });
 
-/** What this zone has had whole of the other one. */
+/** The namespaces of the other zone that this zone has mirrored completely. */
 export const coveredOf = (view: Records, zone: string): Covered =>
   (read(view, coveredPrefix + zone) as Covered | undefined) ?? {};
 
-/** Nothing when it is known. */
+/** Returns no operation if the record is unchanged. */
 export function coveredPut(view: Records, zone: string, covered: Covered): readonly Operation[] {
   const key = coveredPrefix + zone;
   const value = JSON.stringify(covered);

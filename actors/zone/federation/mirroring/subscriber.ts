@@ -1,4 +1,4 @@
-// Follows one other zone for as long as a stream to it lasts.
+// The subscriber: mirrors one other zone for the lifetime of a change stream.
 //
 //   list --> this zone has its own objects there: hold the namespace, and ask for the list again later
 //        --> want what is new or other --> changes --> all here: delete what the list lacks; now it is covered
@@ -28,9 +28,9 @@ import { isSharedWith, namespaceTold, rangeOf } from './published-keys.ts';
 import type { WriterParts } from './mirror-writer.ts';
 import { createWriter } from './mirror-writer.ts';
 
-/** What could not be written is asked for again after this time. */
+/** Changes that could not be written are requested again after this time. */
 const AGAIN_MS = 15_000;
-/** The keys in one request. */
+/** The maximum number of keys in one request. */
 const KEYS_LIMIT = 5_000;
 
 export interface FollowerParts extends WriterParts {
@@ -38,20 +38,20 @@ export interface FollowerParts extends WriterParts {
   readonly log: Logger;
 }
 
-/** A namespace of which the list is known, and some objects are under way. */
+/** A namespace whose list has arrived and some of whose objects are still in transit. */
 interface Arriving extends Pick<Comparison, 'lacking' | 'isBraked' | 'unknown'> {
   readonly term: number;
   readonly epoch: number;
   readonly missing: Set<string>;
   readonly refused: Map<string, string>;
-  /** If they may be older than the mirrors: the changes so far, which are not written until all are compared. */
+  /** Set if the incoming objects may be older than the mirrors: the changes so far, withheld until all are compared. */
   readonly withheld: Map<string, Change> | undefined;
 }
 
 type List = Extract<Told, { type: 'list' }>;
 type Changes = Extract<Told, { type: 'changes' }>;
 
-/** Resolves when the other zone ends the stream, and rejects when it breaks or nothing can be written. */
+/** Resolves when the other zone ends the stream. Rejects when the stream breaks or nothing can be written. */
 export async function followZone(parts: FollowerParts, zone: string, talk: Talk): Promise<void> {
   const { store, objects, clock, log } = parts;
   const records = store.view;
@@ -62,7 +62,7 @@ export async function followZone(parts: FollowerParts, zone: string, talk: Talk)
   const lists = new Map<string, Map<string, { revision: number; uid: string }>>();
   const arriving = new Map<string, Arriving>();
   const held = new Set<string>();
-  /** The namespaces that the home would roll back. */
+  /** The namespaces that the home zone would roll back. */
   const frozen = new Set<string>();
   const adopting = new Set<string>();
   const timers = new Map<string, Timer>();
@@ -115,7 +115,7 @@ export async function followZone(parts: FollowerParts, zone: string, talk: Talk)
     return true;
   };
 
-  /** Everything that was wanted has come. */
+  /** Called once all requested objects have arrived. */
   const finish = async (namespace: string, list: Arriving): Promise<void> => {
     arriving.delete(namespace);
     if (list.withheld !== undefined && !(await review(namespace, list))) return;
@@ -146,7 +146,7 @@ export async function followZone(parts: FollowerParts, zone: string, talk: Talk)
     if (!isLast) return;
     lists.delete(namespace);
     const sharing = sharingOf(records, namespace);
-    // Whoever of the two knows the older charter learns the newer one, and then there is another list.
+    // The zone with the older charter will learn the newer one, and then a new list is sent.
     if (sharing?.term !== term || !isSharedWith(records, namespace, zone)) return;
     if (isAdopting) adopting.add(namespace);
     else adopting.delete(namespace);
@@ -246,7 +246,7 @@ export async function followZone(parts: FollowerParts, zone: string, talk: Talk)
     },
     ended: () => undefined,
   });
-  // Somebody may have accepted while nobody followed.
+  // An operator may have accepted deletions while no stream was open.
   for (const { key } of rangeOf(records, acceptedPrefix)) {
     askAgain(key.slice(acceptedPrefix.length), 0);
   }

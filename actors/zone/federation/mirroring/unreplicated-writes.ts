@@ -1,4 +1,5 @@
-// What a home wrote that its successor never saw: kept when the old home returns, so that nothing is lost in silence.
+// Unreplicated writes: writes of a former home zone that its successor never saw. They are recorded when the former
+// home zone returns, so that nothing is lost unnoticed.
 
 import type { KeyValue, StoreView } from '../../../../consensus/index.ts';
 import type { KindName, KubernetesObject } from '../../../kinds/kinds.ts';
@@ -14,30 +15,30 @@ import { rangeOf } from './published-keys.ts';
 /** Followed by the object's key in the store. */
 export const latePrefix = `${zonesPrefix}late`;
 
-/** They are kept for a week. */
+/** Unreplicated writes are retained for a week. */
 const KEPT_MS = 7 * 86_400_000;
 
 export interface LateEdit {
-  /** The zone that has written the namespace since. */
+  /** The zone that took over as the home zone. */
   readonly home: string;
   readonly foundAtMs: number;
-  /** The object as that zone knew it; absent when it was made later, or is too long ago. */
+  /** The object as the new home zone knew it; absent if it was created later, or that revision is compacted. */
   readonly before?: KubernetesObject | undefined;
-  /** As it was here; absent when it was deleted. */
+  /** The object as it was here; absent if it was deleted. */
   readonly after?: KubernetesObject | undefined;
-  /** Why it was not done anew at the new home; absent until that was tried. */
+  /** Why the write was not replayed at the new home zone; absent until a replay has been attempted. */
   readonly why?: string;
 }
 
 export interface Takeover {
   readonly namespace: string;
   readonly home: string;
-  /** How far the new home knew this zone's log. */
+  /** The last revision of this zone that the new home zone had mirrored. */
   readonly known: number;
   readonly nowMs: number;
 }
 
-/** The part that people write. */
+/** The fields that users write. */
 export function workOf(object: KubernetesObject): object {
   const { metadata, status: _status, ...work } = object as KubernetesObject & { status?: unknown };
   const {
@@ -56,7 +57,7 @@ function shown(kind: KindName, object: KubernetesObject | undefined): Kubernetes
   return rest;
 }
 
-/** Undefined when the log does not go back so far. */
+/** Undefined if the revision has been compacted. */
 function rangeAt(
   records: StoreView,
   prefix: string,
@@ -69,7 +70,9 @@ function rangeAt(
   }
 }
 
-/** Call it before the objects become copies: these know nothing of it any more. */
+/**
+ * Finds the unreplicated writes. Call this before the objects become mirrored objects, which loses that information.
+ */
 export function lateEdits(
   view: ObjectView,
   records: StoreView,
@@ -86,7 +89,7 @@ export function lateEdits(
       const [old, next] = [then?.get(key), now.get(key)].map((kv) => kv && view.parsed(kv));
       if (old !== undefined && next !== undefined && sameValue(workOf(old), workOf(next)))
         return [];
-      // It was found before.
+      // The write has already been recorded.
       if (records.get(latePrefix + key) !== undefined) return [];
       const edit: LateEdit = {
         home,
@@ -107,7 +110,7 @@ export const keptEdits = (
     JSON.parse(value) as LateEdit,
   ]);
 
-/** Those that nobody wanted in time. */
+/** Deletes the unreplicated writes whose retention has expired. */
 export const forgottenEdits = (records: StoreView, nowMs: number): readonly Change[] =>
   keptEdits(records)
     .filter(([, { foundAtMs }]) => nowMs - foundAtMs > KEPT_MS)

@@ -1,4 +1,4 @@
-// Wakes a loop that waits for something to do. Calls while it is awake are remembered.
+// Wakes a loop that waits for work. A call while the loop is awake is remembered.
 
 export interface Wake {
   readonly wake: () => void;

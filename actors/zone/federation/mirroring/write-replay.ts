@@ -1,4 +1,4 @@
-// Does the last edits of a lost home anew at its successor, where nobody changed the object since.
+// Replays the unreplicated writes of a former home zone at its successor, for objects that have not changed since.
 //
 //   late edit --the new home still has what was there before--> written there, with its version as the condition
 //             '--somebody was faster, or may not--> kept for people, with the reason
@@ -18,14 +18,14 @@ import type { LateEdit } from './unreplicated-writes.ts';
 export interface LateWrite {
   readonly home: string;
   readonly key: ObjectKey;
-  /** Undefined to delete it. */
+  /** Undefined to delete the object. */
   readonly object: KubernetesObject | undefined;
-  /** The home's version and uid of it, on which the write depends. */
+  /** The object's revision and uid in the home zone, which are the write's preconditions. */
   readonly revision: number;
   readonly uid: string;
 }
 
-/** Asks a home for a write. Errors: unavailable and timeout may pass; others say why not. */
+/** Sends a write to a home zone. Errors: unavailable and timeout are transient; any other is the reason for refusal. */
 export type WriteLate = (write: LateWrite) => Promise<Result<void>>;
 
 const MAY_PASS: readonly string[] = ['unavailable', 'timeout', 'overloaded'];
@@ -49,7 +49,7 @@ export async function writeLateEdits(
   return changes;
 }
 
-/** Undefined when it is done. */
+/** Resolves with undefined once the write is done. */
 async function writeOne(
   view: ObjectView,
   records: StoreView,
