@@ -1,4 +1,4 @@
-// The duty that asks the servers of APIServices whether they answer.
+// The duty that probes whether the servers of APIServices are available.
 //
 //   change of the APIService, its Service or its slices, or 30 s later --> asked --> condition, if it is new
 
@@ -21,7 +21,7 @@ import type { Verdict } from './availability.ts';
 
 const NAME = 'api-availability';
 const REST_MS = 30_000;
-/** Sooner while a server does not answer, since it may be starting. */
+/** A failing server is probed more often, since it may be starting. */
 const AGAIN_MS = 2_000;
 const ANSWER_MS = 5_000;
 
@@ -36,7 +36,7 @@ type AvailabilityMessage =
   | { readonly type: 'done'; readonly name: string; readonly outcome: Result<Verdict> };
 
 interface AvailabilityState extends AvailabilityArguments {
-  /** The names of those that are asked, and whether something has changed since. */
+  /** The APIServices with a probe in flight, by name, and whether something has changed since it began. */
   readonly asked: Map<string, boolean>;
   readonly stop: () => void;
 }

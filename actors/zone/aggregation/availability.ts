@@ -1,4 +1,4 @@
-// Judges whether the server of an APIService is available. Pure.
+// Computes the `Available` condition of an APIService. Pure.
 
 import type { Result } from '../../../runtime/index.ts';
 import type { APIService } from '../../kinds/apiregistration/api-service-fields.ts';
@@ -31,13 +31,16 @@ export function verdictOn(path: string, answer: Result<ServiceAnswer>): Verdict 
       : failed(`bad status from ${path}: ${status}`);
   }
   const { message, details } = answer.error;
-  // Whoever looked for a pod behind the Service knows better why there is none.
+  // The backend lookup has a more precise reason why there is no pod behind the Service.
   return typeof details['reason'] === 'string'
     ? failed(message, details['reason'])
     : failed(`failing or missing response from ${path}: ${message}`);
 }
 
-/** The object with the verdict; the same one when that says nothing new. Messages alone may differ each time. */
+/**
+ * The object with the verdict; the same object if nothing changed. A new message alone is no change, since it may
+ * differ each time.
+ */
 export function judged(
   service: Readonly<APIService>,
   verdict: Verdict,

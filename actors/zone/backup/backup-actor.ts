@@ -1,4 +1,4 @@
-// The duty that makes the backups of the schedule, at one peer that holds the cluster's keys.
+// The duty that makes scheduled backups, on one peer that holds the cluster's keys.
 //
 //   waiting --period without a backup--> making --whole, with its volumes--> older ones removed --> waiting
 //      ^                                   '--failed--> noted for `skein doctor`, tried again soon --'
@@ -30,14 +30,14 @@ import type { BackupReport, BackupSchedule, MadeBackup } from './backup-schedule
 import { saveVolumes } from './volume-backups.ts';
 import type { ReadClaim } from './volume-backups.ts';
 
-/** After a failure it is tried again after this time, and each time after twice as long. */
+/** The delay before a failed backup is retried. It doubles each time. */
 const AGAIN_MS = 5_000;
 const AGAIN_LIMIT_MS = 300_000;
-/** Timers are short, since the clock may be set meanwhile. */
+/** Timers are capped, since the wall clock may be changed meanwhile. */
 const LOOK_MS = 600_000;
 
 export interface BackupWork {
-  /** Whether this peer holds the cluster's keys, which belong into a backup. */
+  /** Whether this peer holds the cluster's keys, which a backup must include. */
   readonly isFit: () => boolean;
   readonly take: (
     lock: BackupLock,
@@ -61,15 +61,15 @@ interface Attempt {
 
 type BackupMessage =
   | { readonly type: 'look' }
-  /** The schedule is another one, so what failed before may work now. */
+  /** The schedule has changed, so a backup that failed before may succeed now. */
   | { readonly type: 'changed' }
   | ({ readonly type: 'done' } & Attempt);
 
 interface BackupState extends BackupArguments {
   readonly isBusy: boolean;
-  /** How often it failed in a row. */
+  /** The number of consecutive failures. */
   readonly failures: number;
-  /** Not before this moment, after a failure. */
+  /** After a failure, the earliest time for the next attempt. */
   readonly restsUntilMs: number;
   readonly stop: () => void;
 }
@@ -94,7 +94,7 @@ function look(state: BackupState, ctx: Context<BackupMessage>): BackupState {
   return { ...state, isBusy: true };
 }
 
-/** Writes a report on the schedule that it belongs to: of another one it would tell nothing. */
+/** Writes a report, provided that its schedule is still current: it would be meaningless for another schedule. */
 function note(
   { store, fence }: BackupArguments,
   schedule: KeyValue,
@@ -118,7 +118,7 @@ async function make(
     const begun = reportIn(store.view)?.making;
     const isWritten = begun !== undefined && (await place.list()).includes(begun.name);
     if (isWritten && begun.label === undefined) return ok(begun);
-    // Some buckets forbid it, which only leaves them fuller.
+    // Some buckets forbid this cleanup, which only wastes space.
     if (begun !== undefined) await place.clear(begun.name).catch(() => undefined);
     // Missing volumes are added until the next backup is due.
     const isResumed = isWritten && waitMs(schedule, { madeAtMs: begun.atMs }, clock.wallMs()) > 0;
@@ -207,7 +207,7 @@ const backupActor: Actor<BackupMessage, BackupState, BackupArguments> = {
   },
   receive: (state, message, ctx) => {
     if (message.type === 'done') return done(state, message, ctx);
-    // Another peer takes the duty over, or nobody needs it any more.
+    // Another peer takes over the duty, or it is no longer needed.
     const isNeeded = scheduleIn(state.store.view) !== undefined && state.isFit();
     if (!isNeeded && !state.isBusy) ctx.stop(ctx.self);
     if (message.type === 'look') return look(state, ctx);

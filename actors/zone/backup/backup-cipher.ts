@@ -1,4 +1,5 @@
-// The cryptography of a backup: a key pair from a passphrase, and chunks that cannot be changed, moved or cut off.
+// Backup encryption: a key pair derived from a passphrase, and chunks that cannot be altered, reordered or truncated
+// unnoticed.
 
 import {
   createCipheriv,
@@ -20,7 +21,10 @@ const scrypt = promisify<string, Uint8Array, number, ScryptOptions, Buffer>(scry
 const deflateRaw = promisify<InputType, Buffer>(deflateCallback);
 const inflateRaw = promisify<InputType, ZlibOptions, Buffer>(inflateCallback);
 
-/** A guess takes 32 MiB of memory and some tenths of a second. They belong to version 1 of the format. */
+/**
+ * The scrypt parameters: a guess takes 32 MiB of memory and some tenths of a second. They are part of version 1 of the
+ * format.
+ */
 const COST: ScryptOptions = { N: 2 ** 15, r: 8, p: 3, maxmem: 64 << 20 };
 const KEY_BYTES = 32;
 const SALT_BYTES = 16;
@@ -29,18 +33,18 @@ const NONCE_BYTES = 12;
 export const TAG_BYTES = 16;
 const PURPOSE = 'backup';
 
-/** Shorter ones can be guessed by whoever has a backup. */
+/** Anyone who has a backup could guess a shorter passphrase. */
 const PASSPHRASE_LETTERS = 12;
-/** Without those that look like others. */
+/** Omits characters that are easily confused. */
 const LETTERS = 'abcdefghjkmnpqrstuvwxyz23456789';
 
-/** Twenty letters in groups, which nobody can guess: 99 bits. */
+/** Twenty random characters in groups: 99 bits. */
 export function newPassphrase(): string {
   const letters = Array.from({ length: 20 }, () => LETTERS[randomInt(LETTERS.length)]!).join('');
   return letters.match(/.{5}/g)!.join('-');
 }
 
-/** Makes a lock that this passphrase opens. Throws `invalid` for a short one. */
+/** Derives the lock (public key and salt) that this passphrase opens. Throws `invalid` for a short passphrase. */
 export async function lockFor(passphrase: string): Promise<BackupLock> {
   if (passphrase.length < PASSPHRASE_LETTERS) {
     throw new SkeinError(
@@ -59,10 +63,13 @@ const bytesOf = (encoded: string): Buffer => Buffer.from(encoded, 'base64');
 const keyOf = async (passphrase: string, salt: Uint8Array): Promise<SealingKey> =>
   sealingKeyFrom(await scrypt(passphrase.normalize('NFC'), salt, KEY_BYTES, COST));
 
-/** Seals or opens one chunk. `isLast` tells the end of a file from a place where it was cut. */
+/** Encrypts or decrypts one chunk. `isLast` distinguishes the real end of a file from a truncation. */
 export type ChunkCipher = (chunk: Uint8Array, isLast: boolean) => Promise<Uint8Array>;
 
-/** A key for one file, in base64 and sealed to the lock, and what encrypts with it. Throws `invalid` for a bad lock. */
+/**
+ * A new key for one file, in base64 and encrypted to the lock, and the cipher that uses it. Throws `invalid` for a bad
+ * lock.
+ */
 export function newFileKey({ publicKey }: BackupLock): {
   readonly sealed: string;
   readonly sealing: (preamble: Uint8Array) => ChunkCipher;
@@ -106,7 +113,7 @@ export async function openFileKey(
   };
 }
 
-/** The number of the chunk, and whether it is the last one. Each file has a key of its own, so none is used twice. */
+/** A nonce is the chunk's number and whether it is the last one. Each file has its own key, so no nonce is reused. */
 function countedNonces(): (isLast: boolean) => Buffer {
   let count = 0;
   return (isLast) => {

@@ -1,6 +1,6 @@
-// The port to where scheduled backups are kept.
+// The port to a backup destination, where scheduled backups are stored.
 
-/** What a bucket asks for, by the names that other programs use as well. */
+/** The credentials and settings for a bucket, under the names that other programs use too. */
 export interface BucketAccess {
   readonly AWS_ACCESS_KEY_ID?: string;
   readonly AWS_SECRET_ACCESS_KEY?: string;
@@ -10,15 +10,15 @@ export interface BucketAccess {
   readonly AWS_ENDPOINT_URL?: string;
 }
 
-/** Everything rejects with a sentence for people. */
+/** Every method rejects with a message for users. */
 export interface BackupPlace {
-  /** The file has its name only when it is whole. The name may begin with one folder. */
+  /** The file appears under its name only once it is complete. The name may begin with one folder. */
   readonly write: (name: string, bytes: AsyncIterable<Uint8Array>) => Promise<void>;
-  /** The names at the top, or those in a folder. A missing folder has none. */
+  /** The names at the top level, or in a folder. A missing folder is empty. */
   readonly list: (folder?: string) => Promise<readonly string[]>;
   /** Removes a backup, and before it the folder with its volumes. */
   readonly remove: (name: string) => Promise<void>;
-  /** Takes away what is left of a file whose writer died; nothing may be. */
+  /** Removes the remains, if any, of a file whose writer died. */
   readonly clear: (name: string) => Promise<void>;
 }
 

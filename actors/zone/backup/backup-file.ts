@@ -18,17 +18,17 @@ const MAGIC = Buffer.from('SKEINBAK');
 const PREFIX_BYTES = MAGIC.length + 8;
 const LENGTH_BYTES = 4;
 const HEADER_LIMIT_BYTES = 64 << 10;
-/** Of a chunk before it is compressed. Those of the state have 1 MiB at most. */
+/** The maximum size of a chunk before compression. Chunks of the state have at most 1 MiB. */
 const CHUNK_LIMIT_BYTES = 64 << 20;
 
-/** What anybody can read of a backup. */
+/** The unencrypted metadata of a backup. */
 export interface BackupLabel {
   /** The name of the cluster. */
   readonly cluster: string;
   readonly zone: string;
   /** RFC 3339 */
   readonly createdAt: string;
-  /** The one moment that it shows. */
+  /** The store revision that the backup captures. */
   readonly revision: number;
 }
 
@@ -83,7 +83,7 @@ export interface OpenBackup<M> {
   readonly close: () => Promise<void>;
 }
 
-/** Reads what needs no passphrase. Errors: not-found, invalid (no backup), unsupported (a newer one), corrupt. */
+/** Reads the unencrypted metadata. Errors: not-found, invalid (not a backup), unsupported (a newer format), corrupt. */
 export async function readLabel(disk: Disk, path: string): Promise<BackupLabel> {
   const file = await openFile(disk, path);
   try {

@@ -1,4 +1,5 @@
-// What encrypts backups: a public key and a salt. It is no secret, since only the passphrase decrypts them.
+// The backup lock, which encrypts backups: a public key and a salt. It is not secret, since only the passphrase
+// decrypts.
 
 import { z } from 'zod';
 

@@ -1,4 +1,4 @@
-// When backups are due, where they go and which are removed again. Pure.
+// The backup schedule: when backups are due, where they go, and which old ones are removed. Pure.
 //
 //   schedule   one record in the log, set by an administrator
 //   report     one record beside it: what came of the last attempts, written by the duty
@@ -28,14 +28,14 @@ export const backupSchedule = z.object({
   everySeconds: z.number().int().min(LEAST_SECONDS).max(MOST_SECONDS),
   /** Seconds after midnight, UTC. */
   atSeconds: z.number().int().min(0).max(86_399),
-  /** How many are kept. */
+  /** How many backups are retained. */
   keep: z.number().int().min(1).max(KEPT_LIMIT),
   lock: backupLock,
   /** Whether the files of all claims are saved too. From format level 3 on. */
   volumes: z.boolean().optional(),
   /** Whether the containers that use a claim are frozen while it is read. */
   freeze: z.boolean().optional(),
-  /** The Secret with what a bucket asks for, as NAMESPACE/NAME. */
+  /** The Secret with the bucket's credentials, as NAMESPACE/NAME. */
   secret: z
     .string()
     .regex(/^[^/]+\/[^/]+$/, 'must be NAMESPACE/NAME')
@@ -44,19 +44,19 @@ export const backupSchedule = z.object({
 
 export type BackupSchedule = z.infer<typeof backupSchedule>;
 
-/** A backup by its name, and the moment that it shows. */
+/** A backup's name, and the time that it captures. */
 export interface MadeBackup {
   readonly name: string;
   readonly atMs: number;
-  /** Only with volumes, whose files carry it too. */
+  /** Set only for backups with volumes, whose files carry the label too. */
   readonly label?: BackupLabel;
 }
 
 export interface BackupReport {
-  /** The last one that is whole, and its name. */
+  /** The time and name of the last complete backup. */
   readonly madeAtMs?: number;
   readonly name?: string;
-  /** Noted before it is written, so that whoever takes over knows it if it is there. */
+  /** Recorded before the backup is written, so that the duty's next holder can recognise the file if it exists. */
   readonly making?: MadeBackup;
   /** Set while the last attempt failed. */
   readonly failedAtMs?: number;
@@ -86,7 +86,7 @@ type Rhythm = Pick<BackupSchedule, 'everySeconds' | 'atSeconds'>;
 const periodOf = ({ everySeconds, atSeconds }: Rhythm, atMs: number): number =>
   Math.floor((atMs / 1_000 - atSeconds) / everySeconds);
 
-/** How long until the next one is due: 0 if the present period has none yet. */
+/** The time until the next backup is due: 0 if the current period has none yet. */
 export function waitMs(
   rhythm: Rhythm,
   report: Pick<BackupReport, 'madeAtMs'> | undefined,
@@ -97,14 +97,14 @@ export function waitMs(
   return ((period + 1) * rhythm.everySeconds + rhythm.atSeconds) * 1_000 - nowMs;
 }
 
-/** What a person has to know of the schedule. */
+/** A problem with scheduled backups that users must know about. */
 export interface BackupTrouble {
   /** Set when the last backup is older than it may be. */
   readonly lateHours?: number;
   readonly failure?: { readonly by: string; readonly why: string };
 }
 
-/** A late one has had this long to succeed after all. */
+/** How long a late backup may take to succeed before it is reported. */
 const GRACE_MS = 3_600_000;
 
 /** Undefined while all is well, or nothing is scheduled. */
@@ -126,7 +126,7 @@ export function troubleWith(view: Records, nowMs: number): BackupTrouble | undef
 export const fileName = (cluster: string, atMs: number): string =>
   `${cluster}-${new Date(atMs).toISOString().replace(/[-:]|\.\d+/g, '')}.backup`;
 
-/** Those beyond the newest `keep`. Files with other names are nobody's business here. */
+/** The backups beyond the newest `keep`. Files with other names are ignored. */
 export function outdated(
   names: readonly string[],
   cluster: string,
@@ -137,7 +137,7 @@ export function outdated(
   return names.filter(isOurs).sort().slice(0, -keep);
 }
 
-/** Only an administrator may use that resource, which the leader checks before. */
+/** Only an administrator may use that resource, which the leader has already checked. */
 export const backupRule: RecordRule = {
   prefix: PREFIX,
   refuse: ({ key }, { behalf }) => {

@@ -13,7 +13,7 @@ import type { BackupSchedule } from './backup-schedule.ts';
 
 export interface ClaimReading {
   readonly claim: Stored<'PersistentVolumeClaim'>;
-  /** Whether the containers that use it are frozen meanwhile. */
+  /** Whether the containers that use the claim are frozen while it is read. */
   readonly freeze: boolean;
   /** Writes on behalf of the duty, which may create and delete pods. */
   readonly write: (write: ObjectWrite) => Promise<Result<unknown>>;
@@ -24,7 +24,7 @@ export interface ClaimReading {
 export type ReadClaim = (reading: ClaimReading) => AsyncIterable<Uint8Array>;
 
 export interface VolumeBackup extends Pick<ClaimReading, 'write' | 'signal'> {
-  /** The name of the backup, which is in `place` already. */
+  /** The name of the backup, which is already at the destination. */
   readonly name: string;
   readonly label: BackupLabel;
   readonly schedule: Pick<BackupSchedule, 'lock' | 'freeze'>;

@@ -1,4 +1,4 @@
-// Creates an object once per zone. If a user deletes or changes it, it stays that way.
+// Bootstraps an object once per zone. If a user deletes or changes it, it stays that way.
 
 import type { StoreView } from '../../../consensus/index.ts';
 import { randomUuid } from '../../../runtime/index.ts';
@@ -12,7 +12,7 @@ import type { Controller, Moment, Plan } from './controller.ts';
 export interface Founding<K extends KindName = KindName> {
   /** The name of the duty that creates the object. */
   readonly duty: string;
-  /** This key exists in the log since the object was created, even if the object was deleted later. */
+  /** This key exists in the store once the object has been created, even if the object is deleted later. */
   readonly key: string;
   readonly kind: K;
   /** The object has no namespace. */

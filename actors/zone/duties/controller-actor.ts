@@ -24,7 +24,7 @@ import { createWorkQueue } from './work-queue.ts';
 const IN_FLIGHT_LIMIT = 32;
 /** The most keys that are reconciled in one turn, so that other actors get theirs. */
 const KEYS_PER_TURN = 16;
-/** The most writes at once that wait for webhooks. They keep no others from being written. */
+/** The maximum number of concurrent writes that wait for webhooks. They do not block other writes. */
 const WAITING_LIMIT = 256;
 
 export interface ControllerArguments {
@@ -98,7 +98,7 @@ function requeue(key: string, delayMs: number, ctx: ControllerContext): void {
   ctx.after(`due ${key}`, delayMs, { type: 'due', key });
 }
 
-/** Takes a decision, or the same once more without pods that were refused. */
+/** Computes a plan, or computes it again without the pods that admission refused. */
 type Decide = (refusedPods?: Moment['refusedPods']) => Plan;
 
 const isNewPod = ({ write: { type, kind } }: RefusedWrite): boolean =>
@@ -192,7 +192,7 @@ function reportFailure(
   const moment = { nowMs: ctx.clock.wallMs(), random: ctx.random };
   const { writes, notes = [] } = failurePlan(controller, key, why, objects.view, moment.nowMs);
   const also = { compare: [fenceCompare(fence)], success: [] };
-  // The object may be too large for one more condition, so its Event is written apart.
+  // The object may be too large for one more condition, so its Event is written separately.
   for (const some of [writes, noteWrites(objects.view, notes, controller.name, moment)]) {
     if (some.length > 0) void objects.write(some, also, { type: 'duty', duty: controller.name });
   }
@@ -281,7 +281,7 @@ export const controllerActor: Actor<ControllerMessage, ControllerState, Controll
   stopped: (state) => state.unsubscribe(),
 };
 
-/** Looks through all objects once. From then on, only the first object of an awaited kind makes a difference. */
+/** Scans all objects once. From then on, only the first object of an awaited kind makes a difference. */
 function needOf({ allKeys }: Controller, awaited: readonly KindId[], { view }: Objects): DutyNeed {
   let isNeeded: boolean | undefined;
   return {

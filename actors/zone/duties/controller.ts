@@ -49,13 +49,15 @@ export interface Controller {
   readonly name: string;
   /** Everything that its plans may write, apart from Events. */
   readonly writes: DutyRights;
-  /** It runs from the first object of these kinds on; absent where it always runs. */
+  /** The controller starts once an object of these kinds exists. If absent, it always runs. */
   readonly awaits?: readonly KindId[];
   /** The kinds whose changes may concern it. */
   readonly kinds: WatchedKinds;
   /** The keys to reconcile after a change. */
   readonly keysOf: (change: ObjectChange, view: ObjectView) => readonly string[];
-  /** For decisions that depend on records, too: reports keys from now on. Returns a function that stops it. */
+  /**
+   * For decisions that also depend on records: reports the affected keys from now on. Returns a function that stops it.
+   */
   readonly watchRecords?: (
     view: ObjectView,
     concerned: (keys: readonly string[]) => void,

@@ -1,4 +1,4 @@
-// Creates published kinds once per zone. Users may replace or delete them.
+// Bootstraps published CustomResourceDefinitions once per zone. Users may replace or delete them.
 
 import type { CustomResourceDefinition } from 'kubernetes-types/apiextensions/v1.d.ts';
 import type { StoreView } from '../../../consensus/index.ts';
@@ -9,7 +9,7 @@ import type { Founding } from './bootstrap-controller.ts';
 export interface FoundedDefinitions {
   /** The name of the duty. */
   readonly duty: string;
-  /** Below it, the log says which of them were created. */
+  /** The prefix of the records of which definitions have been created. */
   readonly prefix: string;
   /** A CustomResourceDefinition each, as JSON. */
   readonly definitions: readonly string[];

@@ -1,4 +1,5 @@
-// Runs one duty at one peer at a time: takes its lock, works while the lease surely holds, and stops before it ends.
+// Leader election for one duty: takes its lock, runs the work while the lease is guaranteed, and stops before the lease
+// expires.
 //
 //            lock free and this peer is best placed          lock taken
 //    idle ------------------------------------> acquiring ----------------> holding
@@ -20,9 +21,15 @@ import { DUTY_LEASE_MS, INITIAL_TERM, nextLeaseTerm } from './lease-term.ts';
 import type { LeaseTerm } from './lease-term.ts';
 import { rendezvousOrder } from './placement.ts';
 
-/** The interval and the timeout of renewals, as a part of the lease's term. So there are three attempts within a term. */
+/**
+ * The interval and the timeout of renewals, as a fraction of the lease's term. So there are three attempts within a
+ * term.
+ */
 const RENEW_PART = 1 / 4;
-/** Work stops this part of the term before the lease may end at the leader, because clocks drift and turns take time. */
+/**
+ * Work stops this fraction of the term before the lease may expire at the leader, because clocks drift and turns take
+ * time.
+ */
 const SAFETY_PART = 1 / 10;
 const RETRY_MS = 300;
 /** If the lock stays free, the peer of rank n takes the duty after n times this. */
@@ -35,7 +42,7 @@ export interface DutySeat {
 }
 
 export type DutyMessage =
-  /** Gives the duty up for good, because the peer leaves or closes. */
+  /** Gives up the duty permanently, because the peer leaves or closes. */
   | { readonly type: 'resign' }
   | { readonly type: 'look' }
   | { readonly type: 'stand-in' }
@@ -307,7 +314,7 @@ export const dutyActor: Actor<DutyMessage, DutyState, DutySeat> = {
       ended: wake,
     });
     const stopMembers = seat.mesh.onMember((event) => {
-      // A lock that is held stays where it is, whoever comes and goes.
+      // A lock that is held stays with its holder, whichever peers join or leave.
       if (event.type === 'status' && view.get(key) === undefined) wake();
     });
     const stopNeed = seat.definition.need?.watch(wake);
@@ -349,7 +356,7 @@ export const dutyActor: Actor<DutyMessage, DutyState, DutySeat> = {
           ? retry(giveUp(state, 'the lease was not renewed in time', ctx), ctx)
           : state;
       case 'revoked':
-        // Without a leader that fails at once, and would again.
+        // Without a leader the request fails at once, and would fail again.
         return message.isDone ? look(state, ctx) : retry(state, ctx);
       case 'resign':
         ctx.cancel('look');

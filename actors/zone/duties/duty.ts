@@ -45,10 +45,10 @@ export type DutyRights = Readonly<
 >;
 
 /** A task that one peer of the zone performs at a time. */
-/** Tells when there is something to do. */
+/** Says whether a duty has any work to do. */
 export interface DutyNeed {
   readonly exists: () => boolean;
-  /** Calls `changed` when it may have come into being. Returns a function that stops it. */
+  /** Calls `changed` when the duty may have become needed. Returns a function that stops it. */
   readonly watch: (changed: () => void) => () => void;
 }
 
@@ -57,15 +57,19 @@ export interface DutyDefinition {
   readonly name: string;
   /** Everything that its holder may write; the leader refuses all else. */
   readonly writes: DutyRights;
-  /** For a duty that may write in some namespaces only: why not this object, which `writes` would allow. */
+  /**
+   * For a duty that may write in some namespaces only: why it may not write this object, although `writes` allows it.
+   */
   readonly refuse?: (
     key: ObjectKey,
     type: ObjectWrite['type'],
     records: Records,
   ) => string | undefined;
-  /** Nobody takes the duty before it is needed, so until then it costs nothing. By default, it always is. */
+  /**
+   * No peer takes the duty before it is needed, so until then it costs nothing. By default, a duty is always needed.
+   */
   readonly need?: DutyNeed;
-  /** A witness may take it, because a zone may have nobody else. */
+  /** A witness may take the duty, because a zone may have only witnesses. */
   readonly isForWitnesses?: true;
   /**
    * Starts the work as a child actor, which is stopped before the lease can end. Name the child with `workName`, since
@@ -77,7 +81,7 @@ export interface DutyDefinition {
 /** The name of the child actor, which differs each time the duty is taken. */
 export const workName = (name: string, fence: Fence): string => `${name}-${fence.createRevision}`;
 
-/** Work that fails begins anew, a few times in a minute. */
+/** Work that fails is restarted, a few times per minute. */
 export const WORK_SUPERVISION: Supervision = {
   directive: 'restart',
   maxRestarts: 5,

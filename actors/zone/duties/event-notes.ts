@@ -28,7 +28,7 @@ export function noteWrites(
 
 const REASONS = { create: 'FailedCreate', update: 'FailedUpdate', delete: 'FailedDelete' } as const;
 
-/** What to tell when a webhook or a policy refused a plan: about the owner of the object, or about itself. */
+/** The notes for a plan that a webhook or a policy refused: about the object's owner, or else the object itself. */
 export function refusalNotes(
   { details, message }: SkeinError,
   writes: readonly ObjectWrite[],

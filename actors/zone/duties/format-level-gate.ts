@@ -1,4 +1,5 @@
-// Lets duties wait that the first release does not know. As the leader, it would refuse whatever they write.
+// Holds back duties that the first release does not know, until the format level allows them. A leader of that release
+// would refuse their writes.
 
 import { levelKey, speaks } from '../../../consensus/index.ts';
 import type { Store } from '../../../consensus/index.ts';
@@ -30,7 +31,7 @@ const FIRST_DUTIES: ReadonlySet<string> = new Set([
   'storage-class',
 ]);
 
-/** The same duty, but a new one is not needed before the zone's level brings new duties. */
+/** The same duty, except that a new duty is not needed until the zone's format level allows new duties. */
 export function fromItsLevelOn(
   definition: DutyDefinition,
   { view, watch }: Pick<Store, 'view' | 'watch'>,

@@ -10,7 +10,7 @@ function avalanche(hash: number): number {
   return (mixed ^ (mixed >>> 16)) >>> 0;
 }
 
-/** The peers from the best to the worst place for `duty`; the same on every peer that knows the same peers. */
+/** The peers in order of preference for `duty`; the same order on every peer that knows the same peers. */
 export function rendezvousOrder(duty: string, peers: readonly string[]): readonly string[] {
   return peers
     .map((peer) => ({ peer, weight: avalanche(hash32(`${duty}\n${peer}`)) }))

@@ -1,4 +1,4 @@
-// Chance that can be had once more, so that a decision that is taken again gives its objects the same names. Pure.
+// Replayable randomness, so that a plan that is computed again gives its objects the same names. Pure.
 
 import type { Random } from '../../../runtime/index.ts';
 
@@ -8,7 +8,7 @@ interface Drawn {
   readonly value: number | Uint8Array;
 }
 
-/** Each call starts from the beginning. As soon as something else is asked for, the rest is new. */
+/** Each call replays from the beginning. From the first request that differs, the values are new. */
 export function repeatableRandom(random: Random): () => Random {
   const drawn: Drawn[] = [];
   return () => {

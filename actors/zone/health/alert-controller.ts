@@ -1,4 +1,5 @@
-// Makes alerts of what objects tell, once it has lasted, and ends them when all is well again.
+// The alert controller: fires an alert when an object's symptom has lasted, and resolves it when the object is healthy
+// again.
 //
 //   change --> things that it concerns --> symptoms --lasted--> alert in the log --well for a while--> gone
 //                                            '--not yet--> looked at again when it will have
@@ -26,13 +27,13 @@ import { MACHINE_LOST } from './symptoms/machine-symptoms.ts';
 import { allThings, createSymptoms, LOOKED_AT, thingsOfChange } from './symptoms/symptoms.ts';
 
 export const ALERT_DUTY = 'alerts';
-/** What comes and goes is one alert: it ends when all was well for so long. */
+/** An alert resolves after the object has been healthy for this long, so that a flapping symptom is one alert. */
 const WELL_MS = 120_000;
-/** What a machine's loss has brought about takes longer to mend. */
+/** The effects of a lost machine take longer to fix. */
 const MACHINE_WELL_MS = 300_000;
-/** Times of objects are in whole seconds. */
+/** Timestamps of objects have a resolution of one second. */
 const LEAST_MS = 1_000;
-/** Timers count no further than some weeks. */
+/** Timers cannot be longer than a few weeks. */
 const LONGEST_MS = 86_400_000;
 const FULL_MS = 60_000;
 
@@ -43,13 +44,13 @@ function thingOf(key: string): Thing {
   return { kind, namespace, name };
 }
 
-/** Nobody computes anything where nobody wants to know. */
+/** Without receivers, no alerts are computed. */
 export const hasReceivers = (view: Pick<ObjectView, 'list'>): boolean =>
   view.list('AlertReceiver').length > 0;
 
 export function alertController(records: Pick<StoreView, 'count' | 'get' | 'range'>): Controller {
   const symptomsOf = createSymptoms();
-  /** When something was first seen that does not tell its age, and since when a thing is well, by key. */
+  /** By key: when a symptom without a start time was first seen, and since when a subject has been healthy. */
   const seenMs = new Map<string, number>();
   const wellMs = new Map<string, number>();
 
@@ -67,7 +68,7 @@ export function alertController(records: Pick<StoreView, 'count' | 'get' | 'rang
     const symptoms = hasReceivers(view) ? symptomsOf(thing, view, nowMs) : [];
     const ages = agesOf(symptoms, key, seenMs, nowMs);
     const lasting = symptoms.filter((one) => ages.get(one)! + one.afterMs <= nowMs);
-    // The same alert goes on while its reason does, whatever else comes.
+    // An alert continues as long as its rule matches, whatever other symptoms appear.
     const found = lasting.find(({ rule }) => rule === before?.rule) ?? lasting[0];
     const write = (operation: Operation): Plan => ({
       writes: [],
@@ -78,7 +79,7 @@ export function alertController(records: Pick<StoreView, 'count' | 'get' | 'rang
       requeueAfterMs: nextLook(symptoms, ages, nowMs),
     });
     if (before !== undefined && isOrphan(before, view)) {
-      // What is wrong in a new namespace of that name gets an alert of its own.
+      // A problem in a new namespace of the same name gets an alert of its own.
       return { ...write({ type: 'delete', key: recordKey }), requeueAfterMs: LEAST_MS };
     }
     if (found === undefined) {
@@ -97,7 +98,7 @@ export function alertController(records: Pick<StoreView, 'count' | 'get' | 'rang
     if (before?.rule === found.rule && before.severity === found.severity) {
       return { ...NO_PLAN, requeueAfterMs: nextLook(symptoms, ages, nowMs) };
     }
-    // Whoever makes many broken pods must not keep others from hearing of lost machines.
+    // A user who creates many broken pods must not crowd out alerts about lost machines.
     if (
       before === undefined &&
       thing.namespace !== '' &&
@@ -129,7 +130,7 @@ export function alertController(records: Pick<StoreView, 'count' | 'get' | 'rang
 
 const isLookedAt = (kind: string): boolean => (LOOKED_AT as readonly string[]).includes(kind);
 
-/** Since when each symptom lasts. What does not tell it counts from when it was first seen here. */
+/** The start time of each symptom. A symptom without one counts from when it was first seen here. */
 function agesOf(
   symptoms: readonly Symptom[],
   key: string,
@@ -141,7 +142,7 @@ function agesOf(
   return new Map(symptoms.map((one) => [one, one.sinceMs ?? seenMs.get(key)!]));
 }
 
-/** When time alone changes the picture: a symptom will have lasted, or is over. */
+/** The next time at which the result changes by itself: a symptom will have lasted long enough, or will expire. */
 function nextLook(
   symptoms: readonly Symptom[],
   ages: ReadonlyMap<Symptom, number>,
@@ -155,7 +156,7 @@ function nextLook(
   return Math.min(LONGEST_MS, Math.max(LEAST_MS, Math.min(...moments) - nowMs));
 }
 
-/** Alerts are written by the duties that find what is wrong. */
+/** Alerts are written by the duties that detect problems. */
 export const firingRule = (duties: readonly string[]): RecordRule => ({
   prefix: firingPrefix,
   refuse: (_record, { behalf }) =>

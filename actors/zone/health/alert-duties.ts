@@ -1,4 +1,4 @@
-// Lists all duties of this folder, for the peer to run, and who may write their records.
+// Lists all duties of this folder, for the peer to run, and the write rules for their records.
 
 import type { Store } from '../../../consensus/index.ts';
 import type { Objects } from '../../objects/objects.ts';

@@ -1,4 +1,4 @@
-// What is wrong with one thing, and how the log keeps it once somebody has to know.
+// Symptoms and alerts: their types, and their records in the store.
 //
 //   symptom   seen now, in an object or by the doctor; it may pass
 //   alert     a symptom that has lasted: a record in the log, one for each thing
@@ -10,10 +10,10 @@ import type { AlertSeverity } from '../../kinds/skein/alert-receiver-fields.ts';
 import { uidOfNamespace } from '../../objects/namespace-uid.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 
-/** What an alert is about. */
+/** The subject of an alert. */
 export interface Thing {
   readonly kind: string;
-  /** Empty for what belongs to no namespace. */
+  /** Empty for a subject without a namespace. */
   readonly namespace: string;
   readonly name: string;
 }
@@ -21,40 +21,43 @@ export interface Thing {
 /** The log of a container. */
 export interface LogPlace {
   readonly node: string;
-  /** That of the pod. */
+  /** The pod's uid. */
   readonly uid: string;
   readonly container: string;
 }
 
 export interface Trouble extends Thing {
-  /** What found it, such as `machine-lost`. Receivers are told together what has the same rule and namespace. */
+  /**
+   * The rule that detected the problem, such as `machine-lost`. Alerts with the same rule and namespace are sent
+   * together.
+   */
   readonly rule: string;
   readonly severity: AlertSeverity;
-  /** Names the thing and what is wrong with it, in one line. */
+  /** Names the subject and its problem, in one line. */
   readonly title: string;
   readonly why?: string | undefined;
   readonly remedy?: string | undefined;
   /** The machines concerned. */
   readonly machines?: readonly string[] | undefined;
-  /** Whose last lines say more. */
+  /** The container log whose last lines explain more. */
   readonly log?: LogPlace | undefined;
-  /** The ids of alerts that explain this one, if they are there. */
+  /** The ids of alerts that explain this one, if they are firing. */
   readonly because?: readonly string[] | undefined;
 }
 
 export interface Symptom extends Trouble {
-  /** When it began; undefined where nothing tells it. */
+  /** When the symptom began; undefined if unknown. */
   readonly sinceMs?: number | undefined;
-  /** It becomes an alert when it has lasted this long. */
+  /** The symptom becomes an alert when it has lasted this long. */
   readonly afterMs: number;
-  /** It is over then, even if nothing changes. */
+  /** The symptom expires at this time, even if nothing changes. */
   readonly untilMs?: number | undefined;
 }
 
 export interface Alert extends Trouble {
   readonly sinceMs: number;
   readonly firedAtMs: number;
-  /** Tells its namespace from a later one of the same name. */
+  /** Distinguishes the namespace from a later one of the same name. */
   readonly namespaceUid?: string | undefined;
 }
 
@@ -65,7 +68,7 @@ export const silencesPrefix = `${PREFIX}silences/`;
 export const alertsEnd = prefixEnd(PREFIX);
 export const alertsPrefix = PREFIX;
 
-/** Such as `deployment.shop.web` or `node.p3`. Kinds and namespaces have no dots, so no two things share one. */
+/** Such as `deployment.shop.web` or `node.p3`. Kinds and namespaces have no dots, so ids are unique. */
 export const idOf = ({ kind, namespace, name }: Thing): string =>
   [kind.toLowerCase(), namespace, name].filter((part) => part !== '').join('.');
 
@@ -83,7 +86,7 @@ export const firingIn = (records: Records): ReadonlyMap<string, Alert> =>
       .kvs.map((kv) => [kv.key.slice(firingPrefix.length), parseAlert(kv)]),
   );
 
-/** More than these help nobody, and each is in the log. */
+/** The maximum number of firing alerts. More would not help, and each is a record in the store. */
 export const FIRING_LIMIT = 500;
 
 /** Past `FIRING_LIMIT`, each namespace may still have so many, up to twice that limit in all. */
@@ -122,7 +125,7 @@ export function alertOf(symptom: Symptom, sinceMs: number, firedAtMs: number): A
   };
 }
 
-/** Whether it is of a namespace that is gone, although another one may have its name. */
+/** Whether the alert belongs to a deleted namespace, even if another namespace now has its name. */
 export const isOrphan = (
   { namespace, namespaceUid }: Alert,
   view: Pick<ObjectView, 'get'>,

@@ -1,4 +1,4 @@
-// Tells one receiver its news, and notes in the log that it knows them.
+// Alert delivery: sends a notification to one receiver, and records in the store that it was sent.
 
 import type { Operation, Store, TransactionResult } from '../../../consensus/index.ts';
 import { prefixEnd } from '../../../consensus/index.ts';
@@ -24,7 +24,7 @@ import { reachedWrite } from './receivers/receiver-status.ts';
 export const TELLING_DUTY = 'alert-telling';
 
 const NOTE_AGAIN_MS = 2_000;
-/** In one transaction. */
+/** The maximum number of writes in one transaction. */
 const WRITES_LIMIT = 50;
 
 export interface TellingWork {
@@ -39,7 +39,7 @@ export interface Teller extends TellingWork {
   readonly fence: Fence;
 }
 
-/** What receivers know, by the id of the alert. */
+/** The delivery records, by alert id. */
 export const toldIn = ({ view }: Pick<Store, 'view'>): ReadonlyMap<string, Told> =>
   new Map(
     view
@@ -47,7 +47,7 @@ export const toldIn = ({ view }: Pick<Store, 'view'>): ReadonlyMap<string, Told>
       .kvs.map(({ key, value }) => [key.slice(toldPrefix.length), JSON.parse(value) as Told]),
   );
 
-/** Those who hear of alerts, and not only that the zone lives. */
+/** The receivers of alerts, as opposed to those that get only heartbeats. */
 export const listenersOf = ({ view }: Pick<Objects, 'view'>): readonly Listener[] =>
   view
     .list('AlertReceiver')
@@ -57,7 +57,7 @@ export const listenersOf = ({ view }: Pick<Objects, 'view'>): readonly Listener[
       severity: spec?.severity ?? ('warning' satisfies AlertSeverity),
     }));
 
-/** Without news, the receiver only hears that the zone lives. */
+/** Without a notification, the receiver gets only a heartbeat. */
 export async function deliver(
   teller: Teller,
   name: string,
@@ -77,7 +77,7 @@ export async function deliver(
   return told;
 }
 
-/** The receiver knows now: that it cannot be noted at once must not have it told again. */
+/** Records a delivery. A write that fails at first must not cause the notification to be sent again. */
 async function noteTold(
   teller: Teller,
   news: News,
@@ -115,7 +115,7 @@ const write = (
     inNameOf({ type: 'duty', duty: TELLING_DUTY }),
   );
 
-/** As many as fit; the rest goes another time. */
+/** Removes as many records as fit in a transaction; the rest are removed later. */
 export const remove = (
   teller: Teller,
   keys: readonly string[],
@@ -125,7 +125,7 @@ export const remove = (
     keys.slice(0, WRITES_LIMIT).map((key) => ({ type: 'delete', key })),
   );
 
-/** Only a change of it is written. */
+/** The receiver's status is written only when it changes. */
 async function noteReached(
   { objects, fence }: Teller,
   name: string,
@@ -137,7 +137,7 @@ async function noteReached(
   if (next === undefined) return;
   const also = { compare: [fenceCompare(fence)], success: [] };
   const update = { type: 'update', kind: 'AlertReceiver', object: next } as const;
-  // Whoever changed it meanwhile has it tried again anyway.
+  // If the receiver was changed meanwhile, that change causes another attempt anyway.
   await objects.write([update], also, { type: 'duty', duty: TELLING_DUTY });
 }
 

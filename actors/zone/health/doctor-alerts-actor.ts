@@ -1,4 +1,4 @@
-// The duty that has the doctor examine the cluster on a clock, and makes alerts of faults that last.
+// The duty that runs the checks of `skein doctor` periodically, and turns lasting faults into alerts.
 
 import type { Store } from '../../../consensus/index.ts';
 import type { Actor, Context, Result } from '../../../runtime/index.ts';
@@ -15,12 +15,12 @@ import type { Findings, Seen } from './finding-alerts.ts';
 
 export const EXAMINATION_DUTY = 'alert-examination';
 
-/** Each examination asks every machine, which costs each some tenths of a second of CPU. */
+/** Each examination queries every machine, which costs each some tenths of a second of CPU. */
 const EVERY_MS = 300_000;
-/** After a machine has come or gone, so that links and probes have settled. */
+/** The delay after a machine has joined or left, so that links and probes have settled. */
 const SETTLE_MS = 30_000;
 const AGAIN_MS = 10_000;
-/** In one transaction. */
+/** The maximum number of writes in one transaction. */
 const WRITES_LIMIT = 50;
 
 export type Examine = () => Promise<Findings>;

@@ -1,16 +1,16 @@
-// Makes alerts of what the doctor finds, once it has lasted. Pure.
+// Turns lasting findings of `skein doctor` into alerts. Pure.
 
 import type { Operation } from '../../../consensus/index.ts';
 import { hash64 } from '../../kinds/values/stable-hash.ts';
 import { FIRING_LIMIT, firingKey, idOf } from './alert.ts';
 import type { Alert, Trouble } from './alert.ts';
 
-/** What `skein doctor` says, as far as alerts need it. */
+/** A finding of `skein doctor`, limited to the fields that alerts need. */
 export interface Finding {
   readonly check: string;
   readonly severity: 'fault' | 'note';
   readonly peers: readonly string[];
-  /** What it is about, if the peers do not say it. */
+  /** The finding's subject, if its peers do not identify it. */
   readonly about?: string | undefined;
   readonly sentence: string;
   readonly remedy?: string;
@@ -18,7 +18,7 @@ export interface Finding {
 
 export interface Findings {
   readonly findings: readonly Finding[];
-  /** Machines that did not answer: nobody knows whether they are well. */
+  /** Machines that did not respond, so their health is unknown. */
   readonly absent: readonly string[];
 }
 
@@ -26,9 +26,9 @@ const MINUTE_MS = 60_000;
 const USUAL_MS = 15 * MINUTE_MS;
 const HOUR_MS = 60 * MINUTE_MS;
 
-/** How long a fault lasts before somebody is told. */
+/** How long a fault must last before it fires, by check. */
 const AFTER_MS: Readonly<Record<string, number>> = {
-  // So it is told with the machine that is lost.
+  // Short, so that it is sent together with the alert about the lost machine.
   margin: 20_000,
   answers: 5 * MINUTE_MS,
   'single writers': 5 * MINUTE_MS,
@@ -37,7 +37,7 @@ const AFTER_MS: Readonly<Record<string, number>> = {
   'api services': 5 * MINUTE_MS,
   room: 5 * MINUTE_MS,
   engine: 5 * MINUTE_MS,
-  // It is tried again for a while before.
+  // A failed backup is retried for a while first.
   backups: 30 * MINUTE_MS,
   certificates: HOUR_MS,
   clocks: HOUR_MS,
@@ -50,21 +50,24 @@ const AFTER_MS: Readonly<Record<string, number>> = {
 /** Writes stop soon, or have stopped. */
 const CRITICAL = new Set(['margin', 'room']);
 
-/** A machine without quorum tells that itself, and a receiver that is away cannot be told of it. */
+/**
+ * Checks that cause no alert: a peer without a quorum reports that itself, and an unreachable receiver cannot be
+ * notified.
+ */
 const UNTOLD = new Set(['quorum', 'receivers']);
 
 export const DOCTOR = 'Doctor';
 
-/** What was seen, by the id of its alert. */
+/** An observed fault. These are tracked by alert id. */
 export interface Seen {
   readonly trouble: Trouble;
   readonly sinceMs: number;
   readonly afterMs: number;
-  /** How often in a row it was not found any more. */
+  /** The number of consecutive examinations that did not find the fault. */
   readonly misses: number;
 }
 
-/** It is over when two examinations did not find it. */
+/** A fault is resolved when two examinations have not found it. */
 const MISSES_LIMIT = 2;
 
 export const seenBefore = (firing: ReadonlyMap<string, Alert>): ReadonlyMap<string, Seen> =>
@@ -77,7 +80,7 @@ export const seenBefore = (firing: ReadonlyMap<string, Alert>): ReadonlyMap<stri
       }),
   );
 
-/** Names of machines stay as they are. */
+/** Machine names are left unchanged. */
 const titleOf = (sentence: string, peers: readonly string[]): string =>
   peers.some((name) => sentence.startsWith(name))
     ? sentence
@@ -100,7 +103,7 @@ function troubleOf(findings: readonly Finding[]): Trouble {
   };
 }
 
-/** What is known after an examination. Several faults with the same machines and check are one. */
+/** The observed faults after an examination. Faults with the same machines and check are merged. */
 export function seenAfter(
   before: ReadonlyMap<string, Seen>,
   { findings, absent }: Findings,
@@ -121,7 +124,7 @@ export function seenAfter(
   }
   for (const [id, seen] of before) {
     if (next.has(id)) continue;
-    // Of a machine that does not answer, nobody knows whether it is well.
+    // The health of a machine that does not respond is unknown.
     const isUnknown = (seen.trouble.machines ?? []).some((name) => absent.includes(name));
     const misses = isUnknown ? seen.misses : seen.misses + 1;
     if (firing.has(id) && misses < MISSES_LIMIT) next.set(id, { ...seen, misses });
@@ -132,7 +135,7 @@ export function seenAfter(
 const isDue = ({ sinceMs, afterMs, misses }: Seen, nowMs: number): boolean =>
   misses === 0 && sinceMs + afterMs <= nowMs;
 
-/** What the log has to learn. */
+/** The writes that bring the alert records up to date. */
 export function findingWrites(
   seen: ReadonlyMap<string, Seen>,
   firing: ReadonlyMap<string, Alert>,
@@ -146,12 +149,12 @@ export function findingWrites(
   const deletes = [...firing].flatMap(([id, { kind }]): Operation[] =>
     kind === DOCTOR && !seen.has(id) ? [{ type: 'delete', key: firingKey(id) }] : [],
   );
-  // Those of workloads take no room from them.
+  // Workload alerts do not count against the limit for the doctor's alerts.
   const known = [...firing.values()].filter(({ kind }) => kind === DOCTOR).length;
   return [...deletes, ...puts.slice(0, Math.max(0, FIRING_LIMIT - known))];
 }
 
-/** The next examination: when something will have lasted long enough, or after the usual time. */
+/** The time of the next examination: when a fault will have lasted long enough, or after the usual interval. */
 export function nextExaminationMs(
   seen: ReadonlyMap<string, Seen>,
   nowMs: number,

@@ -1,4 +1,5 @@
-// Looks up what a message says beside the alert: the end of a log, and what lacks pods after a machine was lost.
+// Looks up the details of a notification: the tail of a pod log, and the workloads that lack pods after a machine was
+// lost.
 
 import type { Readable } from 'node:stream';
 import { wait } from '../../../runtime/index.ts';
@@ -14,9 +15,9 @@ import { shortWorkloads } from './symptoms/workload-symptoms.ts';
 const LINES = 5;
 const LINE_LETTERS = 300;
 const LOG_LIMIT_BYTES = 16 << 10;
-/** The message does not wait longer for a log. */
+/** A notification waits no longer than this for a pod log. */
 const LOG_MS = 5_000;
-/** Of more at once, the alerts themselves say enough. */
+/** The maximum number of pod logs per notification. With more alerts than that, the alerts themselves say enough. */
 const LOGS_LIMIT = 3;
 
 export async function detailsOf(
@@ -47,7 +48,7 @@ async function linesOf(
   const opening = readLog({ node, uid }, asked);
   const opened = await Promise.race([opening, late]);
   if (opened === undefined) void opening.then((found) => found.ok && found.value.destroy());
-  // A machine that is away has other things to tell.
+  // If the pod's machine is unreachable, other alerts report that.
   if (opened?.ok !== true) return [];
   const text = await Promise.race([textOf(opened.value), late]);
   opened.value.destroy();
@@ -60,7 +61,7 @@ async function textOf(stream: Readable): Promise<string> {
   try {
     for await (const chunk of stream) chunks.push(chunk as Buffer);
   } catch {
-    // What came is better than nothing.
+    // A partial log is better than none.
   }
   return Buffer.concat(chunks).toString();
 }

@@ -1,4 +1,5 @@
-// What people read: a title that names the cluster and the thing, then why, and what to do. Pure.
+// Formats the text of a notification: a title that names the cluster and the subject, then the cause and the remedy.
+// Pure.
 
 import { timestamp } from '../../kinds/meta/meta.ts';
 import type { AlertSeverity } from '../../kinds/skein/alert-receiver-fields.ts';
@@ -7,11 +8,11 @@ import type { News, Topic } from './pending-notifications.ts';
 
 export interface Place {
   readonly cluster: string;
-  /** The dashboard at the peer that tells it. */
+  /** The URL of the dashboard on the sending peer. */
   readonly dashboard: string;
 }
 
-/** One alert, as programs get it. */
+/** One alert, in machine-readable form. */
 export interface NoticedAlert {
   readonly id: string;
   readonly alert: Alert;
@@ -23,29 +24,29 @@ export interface Notice extends Place {
   readonly title: string;
   readonly text: string;
   readonly severity: AlertSeverity;
-  /** Whether nothing of it goes on. */
+  /** Whether all alerts of the notification are resolved. */
   readonly isOver: boolean;
   readonly group: string;
   readonly atMs: number;
-  /** Those that go on and are known are among them, for programs that keep count. */
+  /** Includes firing alerts that were sent before, for programs that keep count. */
   readonly alerts: readonly NoticedAlert[];
 }
 
-/** More are only counted. */
+/** Further alerts are only counted. */
 const TOLD_LIMIT = 10;
 const FOLLOWERS_LIMIT = 10;
 
 const listed = (lines: readonly string[], limit: number): readonly string[] =>
   lines.length <= limit ? lines : [...lines.slice(0, limit), `and ${lines.length - limit} more`];
 
-/** What programs said may hold anything. */
+/** The output of programs may contain any control characters. */
 const plain = (text: string): string => text.replaceAll(/[^\P{Cc}\n]/gu, ' ');
 
-/** What is looked up when a topic is told, each a line. */
+/** The details that are looked up when a topic is sent, as lines of text. */
 export interface Details {
-  /** What lacks pods now, for a machine that is lost. */
+  /** For a lost machine: the workloads that lack pods now. */
   readonly consequences: readonly string[];
-  /** The end of a log. */
+  /** The tail of a pod log. */
   readonly lastLines: readonly string[];
 }
 

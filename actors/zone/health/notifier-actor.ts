@@ -1,4 +1,4 @@
-// The duty that tells receivers what is new, and notes in the log that they know.
+// The notifier duty: sends pending notifications to receivers, and records each delivery in the store.
 //
 //   alerts, silences, receivers --> news for each receiver --sent--> noted, so that whoever takes over tells it no second time
 //                                     ^--after a rest, each time twice as long--not reached, which its status says--'
@@ -21,13 +21,13 @@ import { restAfter } from './receivers/retry-backoff.ts';
 import type { Rest } from './receivers/retry-backoff.ts';
 
 const HEARTBEAT_MS = 60_000;
-/** Silences end, and the clock may be set. */
+/** Silences expire, and the wall clock may be changed. */
 const LOOK_MS = 600_000;
 const LEAST_MS = 1_000;
 type TellingMessage =
   | { readonly type: 'look' }
   | { readonly type: 'beat' }
-  /** The receiver is another one, so what failed before may work now. */
+  /** The receiver has changed, so a delivery that failed before may succeed now. */
   | { readonly type: 'changed'; readonly receiver: string }
   | { readonly type: 'tidied'; readonly isDone: boolean }
   | {
@@ -40,9 +40,11 @@ type TellingMessage =
 
 interface TellingState extends Teller {
   aloneMs: ReadonlyMap<string, number>;
-  /** Receivers that are being told something. */
+  /** Receivers with a delivery in flight. */
   readonly busy: Set<string>;
-  /** By receiver and group: a message that a receiver refuses must not keep others from it. */
+  /**
+   * The backoffs, by receiver and group: a notification that a receiver refuses must not block its other notifications.
+   */
   readonly rests: Map<string, Rest>;
   readonly stop: () => void;
 }
@@ -94,7 +96,7 @@ function look(state: TellingState, ctx: TellingContext): void {
   tidy(state, before, nowMs, ctx);
 }
 
-/** What is over and concerns nobody any more leaves the log. */
+/** Deletes the records that have ended and no longer concern any receiver. */
 function tidy(state: TellingState, standing: Standing, nowMs: number, ctx: TellingContext): void {
   const { objects, store } = state;
   if (state.busy.size > 0) return;
@@ -112,7 +114,7 @@ function tidy(state: TellingState, standing: Standing, nowMs: number, ctx: Telli
   );
 }
 
-/** Whoever hears no heartbeat any more knows that all is down, or cut off. */
+/** Sends heartbeats. A receiver that stops getting them knows that the zone is down or cut off. */
 function beat(state: TellingState, ctx: TellingContext): void {
   ctx.after('beat', HEARTBEAT_MS, { type: 'beat' });
   for (const object of state.objects.view.list('AlertReceiver')) {
@@ -178,7 +180,7 @@ const tellingActor: Actor<TellingMessage, TellingState, Teller> = {
         told(state, message, ctx);
         break;
       case 'tidied':
-        // There may be more. What is refused waits for the next look, and would be refused at once again.
+        // There may be more to do. A refused write waits for the next check, because it would be refused again at once.
         if (message.isDone) look(state, ctx);
         break;
       case 'beat':

@@ -1,4 +1,5 @@
-// Who is to be told what now: what is new, got worse, goes on for long or is over. Pure.
+// Decides which notifications each receiver is due: alerts that are new, got worse, are still firing or are resolved.
+// Pure.
 //
 //   alert --30 s for others of its kind--> told --every 4 h again--> gone: told once that it is over
 //
@@ -9,14 +10,14 @@ import { isWorse } from './alert.ts';
 import type { Alert } from './alert.ts';
 import { MACHINE_LOST } from './symptoms/machine-symptoms.ts';
 
-/** Others that have the same cause come within this time, and are told together. */
+/** Alerts with the same cause fire within this time, and are sent together. */
 const TOGETHER_MS = 30_000;
 const AGAIN_MS = 4 * 3_600_000;
-/** What begins so long after a machine was lost has other reasons. */
+/** A problem that begins this long after a machine was lost has another cause. */
 const FOLLOWS_MS = 15 * 60_000;
 const BEFORE_MS = 60_000;
 
-/** What a lost machine may bring about. */
+/** The rules that a lost machine may trigger. */
 const FOLLOWING = new Set([
   'no-room',
   'too-few-pods',
@@ -26,11 +27,11 @@ const FOLLOWING = new Set([
   'margin',
 ]);
 
-/** What receivers know of an alert. */
+/** The delivery record of an alert: what each receiver has been sent. */
 export interface Told {
-  /** As they were told of it, to say later that it is over. */
+  /** The alert as it was sent, for the later notification that it is resolved. */
   readonly alert: Alert;
-  /** By the name of the receiver: when it was told the last time, of what, and how bad it was. */
+  /** By receiver name: when it was last notified, of what, and with which severity. */
   readonly by: Readonly<
     Record<
       string,
@@ -39,22 +40,22 @@ export interface Told {
   >;
 }
 
-/** An alert with those that it explains. */
+/** An alert, with the alerts that it explains. */
 export interface Topic {
   readonly id: string;
   readonly alert: Alert;
   readonly followers: readonly Alert[];
-  /** The worst of all of them. */
+  /** The highest severity among these alerts. */
   readonly severity: AlertSeverity;
 }
 
-/** What one receiver is told at once: everything with the same rule and namespace. */
+/** One notification to one receiver: all alerts with the same rule and namespace. */
 export interface News {
   readonly receiver: string;
   readonly group: string;
   readonly firing: readonly Topic[];
   readonly over: readonly { readonly id: string; readonly alert: Alert }[];
-  /** What it knows already, and what goes on. */
+  /** The topics that were sent before and are still firing. */
   readonly known: readonly Topic[];
 }
 
@@ -62,7 +63,7 @@ export interface Standing {
   readonly firing: ReadonlyMap<string, Alert>;
   readonly told: ReadonlyMap<string, Told>;
   readonly isSilenced: (alert: Alert) => boolean;
-  /** Since when each alert has no other that explains it. */
+  /** Since when each alert has had no other alert that explains it. */
   readonly aloneMs: ReadonlyMap<string, number>;
 }
 
@@ -88,14 +89,14 @@ function causeOf(id: string, alert: Alert, heard: ReadonlyMap<string, Alert>): s
   return undefined;
 }
 
-/** What is to be told by itself, with what follows from it. */
+/** Groups the alerts into topics: each root cause with its consequences. */
 export function topicsOf({
   firing,
   isSilenced,
 }: Pick<Standing, 'firing' | 'isSilenced'>): readonly Topic[] {
   const heard = new Map([...firing].filter(([, alert]) => !isSilenced(alert)));
   const followers = new Map<string, Alert[]>();
-  /** The end of the chain. In a circle, the first by name speaks for all. */
+  /** The end of the chain of causes. In a cycle, the first alert by name is the root. */
   const rootOf = (id: string): string => {
     const passed = [id];
     for (;;) {
@@ -123,7 +124,7 @@ export function topicsOf({
     });
 }
 
-/** What one alert explained is often over a little later than that. */
+/** A consequence often resolves a little later than its cause. */
 export const aloneAfter = (
   topics: readonly Topic[],
   before: ReadonlyMap<string, number>,
@@ -132,7 +133,7 @@ export const aloneAfter = (
 
 interface Due {
   readonly news: readonly News[];
-  /** When there may be more, if nothing else happens. */
+  /** When the next notification may be due, if nothing else happens. */
   readonly nextMs: number;
 }
 
@@ -155,7 +156,7 @@ export function newsOf(standing: Standing, listeners: readonly Listener[], nowMs
     for (const topic of topics) {
       if (isWorse(severity, topic.severity)) continue;
       const last = standing.told.get(topic.id)?.by[receiver];
-      // A machine that was short of memory may be lost since.
+      // A machine that was short of memory may have been lost since.
       const isNew =
         last === undefined ||
         isWorse(topic.severity, last.severity) ||
@@ -166,7 +167,7 @@ export function newsOf(standing: Standing, listeners: readonly Listener[], nowMs
       const its = groupFor(topic.alert);
       if (dueMs <= nowMs) due.add(groupOf(topic.alert));
       else nextMs = Math.min(nextMs, dueMs);
-      // Whatever else is new goes with it.
+      // All other new topics are sent with it.
       if (isNew || dueMs <= nowMs) its.firing.push(topic);
       else its.known.push(topic);
     }
@@ -182,7 +183,9 @@ export function newsOf(standing: Standing, listeners: readonly Listener[], nowMs
   return { news, nextMs };
 }
 
-/** What is known of these alerts once the news has arrived. Undefined for a record that may go. */
+/**
+ * The delivery records of these alerts once the notification has arrived. Undefined for a record that may be deleted.
+ */
 export function toldAfter(
   { receiver, firing, over }: News,
   told: ReadonlyMap<string, Told>,
@@ -203,7 +206,7 @@ export function toldAfter(
   return next;
 }
 
-/** Records of alerts that are over and that no receiver of today knows of. */
+/** The delivery records of resolved alerts that no current receiver was sent. */
 export const forgotten = (
   { firing, told }: Pick<Standing, 'firing' | 'told'>,
   receivers: ReadonlySet<string>,

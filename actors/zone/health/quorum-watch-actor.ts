@@ -1,4 +1,4 @@
-// Tells receivers that this peer reaches no quorum, when nobody can hold a duty. Runs at each peer.
+// Notifies receivers when this peer has no quorum, in which case no peer can hold a duty. Runs on every peer.
 //
 //   in touch --30 s without a quorum--> waits for its turn --nobody here has told it--> tells --in touch again--> it is over
 //                                          '--somebody here has--> still, for as long as that peer is heard'
@@ -19,12 +19,12 @@ import { restAfter } from './receivers/retry-backoff.ts';
 import type { Rest } from './receivers/retry-backoff.ts';
 import type { TellingWork } from './delivery.ts';
 
-/** Without a quorum for longer, somebody has to know. */
+/** Receivers are notified when the quorum has been lost for longer than this. */
 export const QUORUM_PATIENCE_MS = 30_000;
 const TURN_MS = 10_000;
 const LOOK_MS = 5_000;
 
-/** The fact by which others know that somebody has told it. It is gone with this peer. */
+/** The gossiped fact that shows other peers that the alert has been sent. It disappears with this peer. */
 const TOLD_FACT = 'hasToldNoQuorum';
 
 interface WatchArguments extends Pick<TellingWork, 'place' | 'tell'> {
@@ -39,9 +39,9 @@ type WatchMessage =
 
 interface WatchState {
   readonly args: WatchArguments;
-  /** Since when there was no quorum, at each look. */
+  /** Since when every check has found no quorum. */
   sinceMs: number | undefined;
-  /** What was begun to be told, until it is over. */
+  /** The alert that this peer has begun to send, until it is resolved. */
   alert: Alert | undefined;
   readonly told: Set<string>;
   readonly busy: Set<string>;
@@ -49,11 +49,11 @@ interface WatchState {
   readonly stop: () => void;
 }
 
-/** How long after the patience of all this peer waits for others to tell it. */
+/** How much longer than the common timeout this peer waits for other peers to send the alert. */
 export const turnMs = (self: string, reached: readonly string[]): number =>
   rendezvousOrder('no-quorum', reached).indexOf(self) * TURN_MS;
 
-/** What is wrong at a peer that reaches no quorum. */
+/** The alert of a peer that has no quorum. */
 export function quorumAlert(
   { mesh, store }: Pick<WatchArguments, 'store'> & { readonly mesh: Pick<Mesh, 'member' | 'self'> },
   sinceMs: number,
@@ -89,7 +89,8 @@ function look(state: WatchState, ctx: Context<WatchMessage>): void {
     if (state.alert !== undefined) end(state, ctx);
     return;
   }
-  // A machine that slept, or a peer that has just started, has to miss it for a while itself.
+  // After a machine was suspended, or a peer has just started, the peer must first observe the lack of quorum for a
+  // while.
   state.sinceMs ??= nowMs;
   if (state.alert === undefined) {
     const here = mesh.members().filter(({ status }) => status === 'alive');
@@ -135,7 +136,10 @@ function tellAll(state: WatchState, ctx: Context<WatchMessage>): void {
   }
 }
 
-/** Whoever was told hears that it is over, as well as can be: the duties are back for all else. */
+/**
+ * Tells the notified receivers that the alert is resolved, on a best-effort basis. The duties handle everything else
+ * again.
+ */
 function end(state: WatchState, ctx: Context<WatchMessage>): void {
   const { args, told, rests } = state;
   const notice = noticeFor(state, state.alert!, true, ctx.clock.wallMs());

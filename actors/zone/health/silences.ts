@@ -1,4 +1,4 @@
-// Silences: alerts that somebody knows of, and wants to hear nothing about for a while. Pure.
+// Silences: they suppress notifications for known alerts for a while. Pure.
 
 import { z } from 'zod';
 import { prefixEnd } from '../../../consensus/index.ts';
@@ -9,10 +9,10 @@ import type { RecordRule } from '../../objects/store/proposed-writes.ts';
 import { silencesPrefix } from './alert.ts';
 import type { Trouble } from './alert.ts';
 
-/** The resource of the API through which they are set. */
+/** The API resource through which silences are set. */
 export const SILENCES = 'alertsilences';
 export const SILENCES_LIMIT = 200;
-/** What is silent for longer is better mended, or told to nobody. */
+/** A problem that needs a longer silence should be fixed, or not be sent to any receiver. */
 const LONGEST_SECONDS = 31 * 86_400;
 
 const text = (length: number) => z.string().max(length);
@@ -20,9 +20,9 @@ const text = (length: number) => z.string().max(length);
 export const silenceWish = z.object({
   /** Absent for every rule. */
   rule: text(64).optional(),
-  /** The name of a thing or of a machine. */
+  /** The name of an alert's subject or of a machine. */
   name: text(253).optional(),
-  /** Over the labels of alerts. */
+  /** A selector over the labels of alerts. */
   selector: text(1_024)
     .refine((said) => parseLabelSelector(said).ok, 'must be a selector such as namespace=shop')
     .optional(),
@@ -50,7 +50,7 @@ export const silencesIn = (records: Pick<StoreView, 'range'>): ReadonlyMap<strin
       ]),
   );
 
-/** What selectors see of an alert, and programs that receive it. */
+/** An alert's labels, as selectors and receiving programs see them. */
 export const labelsOf = (trouble: Trouble): Readonly<Record<string, string>> => {
   const { rule, severity, kind, namespace, name, machines = [] } = trouble;
   return {
@@ -79,7 +79,7 @@ const isMeant = (silence: Silence, trouble: Trouble): boolean => {
   );
 };
 
-/** Machines that somebody has emptied or closed: what happens to them is no news. */
+/** Machines that an operator has drained or cordoned: their problems are expected. */
 export const withdrawnNodes = (nodes: readonly Stored<'Node'>[]): ReadonlySet<string> =>
   new Set(
     nodes
@@ -87,7 +87,7 @@ export const withdrawnNodes = (nodes: readonly Stored<'Node'>[]): ReadonlySet<st
       .map(({ metadata }) => metadata?.name ?? ''),
   );
 
-/** Why nobody is told of an alert; undefined if they are. */
+/** Why an alert is silenced; undefined if it is not. */
 export function silencedBy(
   trouble: Trouble,
   silences: Iterable<Silence>,
@@ -101,13 +101,13 @@ export function silencedBy(
   }
   const { machines = [] } = trouble;
   const isOfMachines = trouble.namespace === '' && machines.length > 0;
-  // With the machine of somebody else it is still news.
+  // The alert is still sent if it also concerns a machine that is in service.
   return isOfMachines && machines.every((name) => withdrawn.has(name))
     ? `${machines.join(', ')} takes no pods: somebody works on it`
     : undefined;
 }
 
-/** Only who may use that resource sets them, which the leader checks before. Those that are over may go. */
+/** Only users of that resource set silences, which the leader has already checked. Expired silences may be deleted. */
 export const silenceRule = (duty: string): RecordRule => ({
   prefix: silencesPrefix,
   refuse: ({ value }, { behalf }) => {

@@ -1,4 +1,4 @@
-// Plans the writes that record who claimed hosts, paths and certificates first. Pure.
+// Plans the writes that record which object claimed each host, path and certificate first. Pure.
 
 import { speaks } from '../../../consensus/index.ts';
 import type { StoreView } from '../../../consensus/index.ts';
@@ -13,7 +13,7 @@ import type { RecordRule } from '../../objects/store/proposed-writes.ts';
 import { NO_PLAN } from '../duties/controller.ts';
 import type { Plan } from '../duties/controller.ts';
 
-/** This duty runs in every zone from its founding on, so it sees the first claim. */
+/** This duty runs in every zone from its bootstrap on, so it sees the first claim. */
 export const GATEWAY_DUTY = 'gateway';
 
 export const hostClaimsRule: RecordRule = {

@@ -1,4 +1,4 @@
-// Notes on an Ingress what its owner should know: what is missing, what has no effect, and why nobody answers.
+// Records Events on an Ingress: what is missing, what has no effect, and why it is not served.
 
 import { authorityProblem } from '../../objects/ingress/acme-authority.ts';
 import { servedClassOf } from '../../objects/ingress/ingress-classes.ts';
@@ -42,7 +42,7 @@ function keysOf(
 const closureOf = (node: Stored<'Node'> | undefined): string | undefined =>
   node === undefined ? undefined : closedNodes([node])[0]?.message;
 
-/** What the notes depend on; the status does not count. */
+/** The parts of an Ingress on which the Events depend, which exclude its status. */
 const asked = (ingress: Stored<'Ingress'> | undefined): unknown =>
   ingress && [ingress.spec ?? null, ingress.metadata?.annotations ?? null];
 

@@ -1,4 +1,4 @@
-// The controller that writes into each Ingress where it is answered.
+// The controller that writes into each Ingress's status the addresses at which it is served.
 
 import { servedClassOf } from '../../objects/ingress/ingress-classes.ts';
 import { addressesFor, answersAt, portsOfOthers } from '../../objects/ingress/ingress-readiness.ts';
@@ -20,7 +20,7 @@ function keysOf(change: ObjectChange, view: ObjectView): readonly string[] {
   const { kind, key, object, previous } = change;
   if (kind === 'Ingress') return [workKey(key.namespace, key.name)];
   if (kind === 'IngressClass') return allKeys(view);
-  // Nodes change often, and seldom in this.
+  // Nodes change often, but their serving addresses seldom do.
   const [next, old] = [object, previous].map((node) => answersAt(node as Stored<'Node'>));
   return sameValue(next, old) ? [] : allKeys(view);
 }

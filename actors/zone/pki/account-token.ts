@@ -14,7 +14,7 @@ const headerOf = (alg: AccountAlgorithm, generation: number): string =>
     'base64url',
   );
 
-/** Undefined for tokens of others. */
+/** Undefined for tokens of other issuers. */
 function algorithmOf(header: string): AccountAlgorithm | undefined {
   try {
     const { alg } = JSON.parse(Buffer.from(header, 'base64url').toString('utf8')) as {

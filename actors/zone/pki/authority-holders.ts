@@ -1,4 +1,4 @@
-// Decides which peers hold the cluster's authority: voters, and learners until three peers do.
+// Decides which peers hold the keys of the cluster's certificate authority: voters, and learners until three peers do.
 //
 // Each holder encrypts it for peers that should have it and do not. The leader removes copies from those that should
 // not, once all others have theirs.
@@ -37,7 +37,7 @@ import type { PeerRecord } from './records.ts';
 
 /** If a copy could not be written to the log, it is tried again after this time, as the only holder might fail. */
 const SHARE_AGAIN_MS = 1_000;
-/** With fewer holders, the loss of one or two machines could lose the authority for good. */
+/** With fewer holders, the loss of one or two machines could lose the authority permanently. */
 const HOLDERS_MIN = 3;
 
 export interface AuthorityKeeping {
@@ -56,7 +56,7 @@ export interface AuthorityKeepingOptions {
   readonly founded?: Authority | undefined;
 }
 
-/** The peers that should have it: all voters, and the first learners by id while there are few voters. */
+/** The peers that should hold the authority: all voters, and the first learners by id while there are few voters. */
 export function holdersOf({
   voters,
   learners,
@@ -87,7 +87,7 @@ export function keepAuthority(options: AuthorityKeepingOptions): AuthorityKeepin
       if (boxedAt > 0) held = undefined;
       return;
     }
-    // It changes when the authority is replaced.
+    // The encrypted copy changes when the authority is replaced.
     if (boxedAt === box.modRevision) return;
     boxedAt = box.modRevision;
     const opened = unseal(sealingKey, authorityPurpose, Buffer.from(box.value, 'base64'));

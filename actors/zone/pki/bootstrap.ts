@@ -1,4 +1,4 @@
-// Founds a cluster: its authority, its first member, and the first records of its log.
+// Bootstraps a cluster: its certificate authority, its first member, and the first records in its store.
 
 import type { Operation, Store } from '../../../consensus/index.ts';
 import { seal } from '../../../mesh/index.ts';
@@ -29,8 +29,8 @@ export interface Founder {
 }
 
 /**
- * Founds a cluster with one member. Its credentials are like those of a joiner, and contain the authority until the
- * log has it.
+ * Creates a cluster with one member. Its credentials are like those of a joiner, and contain the authority until the
+ * store has it.
  */
 export async function foundCluster(
   founder: Founder,

@@ -28,7 +28,7 @@ export interface Lifetimes {
 
 const DAY_MS = 86_400_000;
 
-/** After a recovery from an old copy, a peer may be on nobody's list. Its API can still be reached for a year. */
+/** After a recovery from an old replica, a peer may be on no member list. Its API can still be reached for a year. */
 export const usualLifetimes: Lifetimes = {
   membershipMs: 400 * DAY_MS,
   servingMs: 365 * DAY_MS,

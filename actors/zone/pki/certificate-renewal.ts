@@ -30,8 +30,8 @@ export interface Renewable {
 
 export interface Renewing {
   /**
-   * If a renewal is due, tries it at once without waiting for the pause. Resolves when it has succeeded or failed, with
-   * whether the present certificate holds.
+   * If a renewal is due, tries it at once without waiting for the backoff. Resolves when it has succeeded or failed,
+   * with whether the current certificate is valid.
    */
   readonly hurry: () => Promise<boolean>;
   readonly stop: () => void;
@@ -73,7 +73,7 @@ export function keepRenewed(
         failures = 0;
         const next = renewable.period();
         log.info('renewed', { what, until: new Date(next.notAfterMs).toISOString() });
-        // Even if the new one is due at once, because the clock of whoever signed it is far off.
+        // Wait even if the new certificate is due at once, which happens when the signer's clock is far off.
         return lookIn(retryPauseMs(1, next.notAfterMs - next.notBeforeMs, random));
       }
       failures += 1;

@@ -1,4 +1,4 @@
-// Follows the log for peers whose membership has ended, and reports each as soon as its end is applied.
+// Watches the store for peers whose membership has ended, and reports each as soon as its end is applied.
 
 import type { Store } from '../../../consensus/index.ts';
 import type { PeerId } from '../../../mesh/index.ts';

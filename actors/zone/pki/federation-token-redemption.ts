@@ -1,4 +1,5 @@
-// Decides whether a zone may be tied to this one: from the token's record to a transaction or a refusal. Pure.
+// Redeems a federation token: decides from the token's record whether a zone may federate with this one, and returns a
+// transaction or a refusal. Pure.
 
 import type { KeyValue, Transaction } from '../../../consensus/index.ts';
 import type { TieRequest } from '../../../mesh/index.ts';
@@ -11,7 +12,7 @@ import { usableToken } from './token-redemption.ts';
 
 export type TieProofCheck = (publicKey: Uint8Array, request: TieRequest) => boolean;
 
-/** What the charter gets to know of the new zone. */
+/** The new zone's data for the charter. */
 export interface NewZone {
   readonly name: string;
   readonly entry: ZoneEntry;
@@ -61,7 +62,7 @@ export function decideTie(
   return ok({ zone, transaction });
 }
 
-/** A zone says itself who it is, and nothing of its part among the others. */
+/** A zone may state its own identity, but not its role among the other zones. */
 function readEntry(text: string): ZoneEntry | undefined {
   let said: Partial<ZoneEntry> | null;
   try {

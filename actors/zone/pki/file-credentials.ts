@@ -30,7 +30,7 @@ const schema = z.object({
   restored: z.string().optional(),
   /** At a founder: the authority in base64, until it is stored in the zone's log. */
   founding: z.string().optional(),
-  /** At a founder: the ranges of its zone, until they are there, too. */
+  /** At a founder: the address ranges of its zone, until they are stored too. */
   ranges: z.object({ services: z.array(z.string()), pods: z.array(z.string()) }).optional(),
 });
 

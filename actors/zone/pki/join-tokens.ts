@@ -1,4 +1,4 @@
-// Join tokens: made, listed and revoked. The log keeps their public keys; only the user gets the text.
+// Creates, lists and revokes join tokens. The store has only their public keys; only the user gets the token's text.
 
 import type { KeyValue, Store, StoreView, Transaction } from '../../../consensus/index.ts';
 import { formatToken, generateToken, tokenKey as keyOfSecret } from '../../../mesh/index.ts';
@@ -26,11 +26,11 @@ export interface TokenWish {
   readonly uses: number;
   readonly zone: string;
   readonly rights: MemberRights;
-  /** Lets in a new zone with the name of `zone`, and no machines. */
+  /** Set if the token admits a new zone named `zone`, and no machines. */
   readonly newZone?: { readonly isWitness: boolean };
   /** The user who creates the token. */
   readonly createdBy: string;
-  /** On whose behalf it is written, for the leader's check. */
+  /** On whose behalf the token is written, for the leader's write guard. */
   readonly behalf: Behalf;
 }
 

@@ -1,4 +1,4 @@
-// Handles other peers' requests for admission and certificates. `joining.ts` does the work.
+// Handles other peers' requests to join and to sign certificates. `joining.ts` does the work.
 
 import { admissionProtocol } from './joining-protocol.ts';
 import { doorOf, parseAddress } from '../../../runtime/index.ts';
@@ -13,7 +13,7 @@ type Answered = {
   readonly answer: Result<unknown>;
 };
 
-/** What others ask to be signed goes to the desk, which knows what each may have. */
+/** Signing requests from other peers go to the signer, which knows what each peer may have. */
 export interface Counter {
   readonly admission: Pick<Admission, 'redeem' | 'redeemTie' | 'renew'>;
   readonly desk: SigningDesk;
@@ -38,7 +38,7 @@ export const admissionActor: Actor<AdmissionMessage | Answered, Counter, Counter
 };
 
 function answer({ admission, desk }: Counter, message: AdmissionMessage): Promise<Result<unknown>> {
-  // The answer goes to whom it is judged for, whoever sent the question.
+  // Rights are checked for the peer that receives the response, whichever peer sent the request.
   const asker = parseAddress(message.replyTo.address)?.peer ?? '';
   switch (message.type) {
     case 'redeem':

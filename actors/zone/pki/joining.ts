@@ -47,7 +47,7 @@ const ATTEMPTS_LIMIT = 8;
 const FORWARD_DEADLINE_MS = 8_000;
 /** How many peers are asked, one after the other. */
 const FORWARDS_LIMIT = 3;
-/** How many of the newest peers a joiner is told; it learns of the others through the mesh. */
+/** How many of the newest peers are introduced to a joiner; it learns of the others through the mesh. */
 const INTRODUCED_PEERS = 16;
 
 export interface AdmissionOptions {
@@ -61,7 +61,7 @@ export interface AdmissionOptions {
   readonly desk: SigningDesk;
   /** The authority, while this peer holds it. */
   readonly authority: () => Authority | undefined;
-  /** The keys for certificates of APIs, if others than those of the authority. */
+  /** The keys that sign API certificates, if they differ from those of the authority. */
   readonly apiKeys?: () => AuthorityKeys | undefined;
   /** Reachable peers that may have the authority, best first. */
   readonly holders: () => readonly PeerId[];
@@ -70,7 +70,7 @@ export interface AdmissionOptions {
 export interface Admission extends Omit<MembershipAuthority, 'redeemTie'> {
   /** Checks and counts the use of a token for a new zone. Errors: those of `decideTie`, unavailable. */
   readonly redeemTie: (request: TieRequest) => Promise<Result<NewZone>>;
-  /** The keys of Secrets, from a peer that keeps them. Errors: unavailable. */
+  /** The encryption keys for Secrets, from a peer that stores them. Errors: unavailable. */
   readonly secretKeys: () => Promise<Result<readonly SecretKey[]>>;
   /** Signs a bearer token for the API. Errors: unavailable, forbidden. */
   readonly signBearer: (claims: BearerClaims) => Promise<Result<string>>;
@@ -91,7 +91,7 @@ export function createAdmission(options: AdmissionOptions): Admission {
   const { store, clock } = options;
   const self = options.system.peer;
 
-  /** Each use of a token changes its record, so of those decided at once only one could succeed. */
+  /** Each use of a token changes its record, so only one of several concurrent redemptions could succeed. */
   const inTurn = createTurns();
 
   const redeemHere = async (

@@ -1,4 +1,4 @@
-// Makes the keys of a new authority, for a new cluster or to replace those of an old one.
+// Generates the keys of a new certificate authority, for a new cluster or for a rotation.
 
 import { generateSigningKey } from '../../../mesh/index.ts';
 import type { AuthorityKeys } from './certificate-authority.ts';
@@ -9,7 +9,7 @@ import { createApiAuthority, periodOf, prolongApiAuthority, validity } from './x
 /** Ten years. */
 const LIFE_MS = 3_650 * 86_400_000;
 
-/** Certificates are renewed when so much is left, since copies of them are in kubeconfigs that people keep. */
+/** The authority's certificate is renewed when this much time is left, since users keep copies of it in kubeconfigs. */
 const LEFT_WHEN_PROLONGED_MS = LIFE_MS / 5;
 
 export interface NewAuthority {
@@ -31,11 +31,17 @@ export async function createAuthority(
   };
 }
 
-/** Whether the certificate of the API's authority (PEM) ends soon, or has ended, as that of a cluster founded in 1973. */
+/**
+ * Whether the certificate of the API's authority (PEM) expires soon or has expired, as in a cluster created with the
+ * clock at 1973.
+ */
 export const isAgeing = (certificate: string, nowMs: number): boolean =>
   periodOf(certificate).notAfterMs - nowMs < LEFT_WHEN_PROLONGED_MS;
 
-/** The same keys with a certificate that holds for ten more years. It begins as before, in case this clock is ahead. */
+/**
+ * The same keys with a certificate that is valid for ten more years. Its start stays the same, in case this clock is
+ * ahead.
+ */
 export async function prolonged(keys: AuthorityKeys, nowMs: number): Promise<AuthorityKeys> {
   const { notBeforeMs } = periodOf(keys.api.certificate);
   const { notAfterMs } = validity(nowMs, LIFE_MS);

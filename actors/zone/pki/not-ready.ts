@@ -1,4 +1,4 @@
-// The answer while no peer with the cluster's authority can be reached.
+// The error that is returned while no peer with the cluster's authority can be reached.
 
 import { SkeinError } from '../../../runtime/index.ts';
 

@@ -1,4 +1,4 @@
-// Decides who may write the records of admission.
+// Write rules for the PKI and membership records.
 //
 // Holders of the authority admit peers, users make and revoke tokens and remove peers. The leader writes all other
 // changes of members, and its writes are not checked.
@@ -85,14 +85,14 @@ const rules: readonly (readonly [string, isOfAdmission: boolean, RefuseUser])[] 
   ],
 ];
 
-/** A peer tells only of itself how far it follows a new authority. */
+/** A peer may report only its own progress in a rotation of the authority. */
 const stepRule: RecordRule = {
   prefix: stepsPrefix,
   refuse: ({ key }, { behalf, peer }) =>
     behalf === undefined && key === `${stepsPrefix}${peer}` ? undefined : 'it is of another peer',
 };
 
-/** A member has the rights that its token promised, whoever let it in. */
+/** A member has the rights that its token grants, whichever peer admitted it. */
 function hasMore({ key, value }: ProposedRecord, records: readonly ProposedRecord[]): boolean {
   if (!key.startsWith(peersPrefix) || value === undefined) return false;
   const { rights, token = '' } = parsePeer(value);
@@ -100,14 +100,14 @@ function hasMore({ key, value }: ProposedRecord, records: readonly ProposedRecor
   return rights === 'administrator' && used !== undefined && parseToken(used).rights === 'node';
 }
 
-/** A token that lets administrators in gives its maker no more than he has. */
+/** Creating a token that admits administrators must not give its creator more rights than they have. */
 const isForAdministrators = ({ key, before, value }: ProposedRecord): boolean =>
   key.startsWith(tokensPrefix) &&
   before === undefined &&
   value !== undefined &&
   rightsOf(parseToken(value)) === 'administrator';
 
-/** `nodeOf` returns the names of members, and `mayAll` tells who may do everything. */
+/** `nodeOf` returns the names of members, and `mayAll` says whether a user may do everything. */
 export const admissionRules = (
   nodeOf: NodeOf,
   mayAll: (user: Requester) => boolean,

@@ -1,9 +1,9 @@
-// The log's records of the cluster, its authority, its tokens and its peers: their keys and types.
+// The PKI records in the store, for the cluster, its authority, its tokens and its peers: their keys and types.
 
 import { withoutWildcards } from '../../../mesh/index.ts';
 import { prefixEnd } from '../../../consensus/index.ts';
 
-/** What everybody may know of an authority. */
+/** The public part of an authority. */
 export interface PublicAuthority {
   /** The Ed25519 public key that verifies memberships, in base64. */
   readonly membershipKey: string;
@@ -11,7 +11,7 @@ export interface PublicAuthority {
   readonly apiAuthority: string;
 }
 
-/** How far a new authority is taken up; `rotation/rotation.ts` says what each step means. */
+/** How far the rotation to a new authority has progressed; `rotation/rotation.ts` explains each step. */
 export type RotationStep = 'trusted' | 'signing' | 'serving';
 
 /** Readable by all peers. It is written when the cluster is founded, and again only if its authority is replaced. */
@@ -21,7 +21,7 @@ export interface ClusterRecord extends PublicAuthority {
   readonly next?: PublicAuthority & { readonly step: RotationStep };
 }
 
-/** What an administrator wants of the authority; the leader fulfils it. */
+/** An administrator's request about the rotation of the authority; the leader carries it out. */
 export interface RotationWish {
   readonly wish: 'begin' | 'finish';
 }
@@ -39,10 +39,10 @@ export interface TokenRecord {
   readonly zone: string;
   /** The rights of the machines that join with it. */
   readonly rights?: MemberRights;
-  /** Set if it lets a new zone in, of the name in `zone`, and no machines. */
+  /** Set if the token admits a new zone named `zone`, and no machines. */
   readonly newZone?: {
     readonly isWitness?: true;
-    /** The clusters that have used it: each may ask again. */
+    /** The clusters that have used the token: each may repeat its request. */
     readonly tied: readonly string[];
   };
   readonly uses: number;
@@ -68,7 +68,7 @@ export interface PeerRecord {
   /** The X25519 public key for secrets that only this peer may read, in base64. */
   readonly sealingKey: string;
   readonly admittedAtMs: number;
-  /** Those of its token. */
+  /** The rights of its join token. */
   readonly rights?: MemberRights;
   /** The id of the token with which it joined; absent for a founder. */
   readonly token?: string;
@@ -76,7 +76,7 @@ export interface PeerRecord {
   readonly endedAtMs?: number;
   /** Whether the peer left itself or was removed. */
   readonly endedBy?: 'leaving' | 'removal';
-  /** News in the mesh about incarnations up to this one is about an earlier membership. */
+  /** Gossip about incarnations up to this one refers to an earlier membership. */
   readonly goneIncarnation?: number;
 }
 

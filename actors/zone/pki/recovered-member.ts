@@ -1,10 +1,11 @@
-// Makes the one peer from which a lost zone goes on an administrator: the machines of all others may be gone.
+// Makes the peer from which a lost zone is recovered an administrator, because all other administrators' machines may
+// be gone.
 
 import type { Operation, StoreView } from '../../../consensus/index.ts';
 import { parsePeer, peerKey, rightsOf } from './records.ts';
 import type { PeerRecord } from './records.ts';
 
-/** What has to be written to the recovered log. */
+/** The operations to write to the recovered store. */
 export function makeAdministrator(view: StoreView, peer: string): readonly Operation[] {
   const kv = view.get(peerKey(peer));
   const record = kv && parsePeer(kv.value);

@@ -1,4 +1,4 @@
-// Keeps the keys of sealed Secrets at this peer, and makes, shares and replaces them while it leads.
+// Holds the encryption keys for Secrets on this peer. On the leader, it also creates, distributes and rotates them.
 //
 //   the zone may seal --> first key --> Secrets are sealed with it, old ones step by step
 //          ^                                                |
@@ -39,18 +39,18 @@ import type { NewestKey } from './secret-keys.ts';
 /** How long other peers have to learn a new key before it is used. */
 const LEARNED_MS = 5_000;
 const AGAIN_MS = 1_000;
-/** A leader gives up a key that nobody had for this long. */
+/** A leader gives up on a key that no peer has had for this long. */
 const LOST_MS = 60_000;
-/** With nothing left to do, it is looked this often for what has become due. */
+/** When idle, check this often for work that has become due. */
 const REST_MS = 30_000;
 /** A write waits this long for the first key of a new zone. */
 const FIRST_KEY_MS = 10_000;
-/** The most Secrets, and the most text, that are sealed anew with one transaction; always one. */
+/** The maximum number of Secrets, and of text, to re-encrypt in one transaction; always at least one Secret. */
 const SEALED_AT_ONCE = 16;
 const SEALED_LENGTH = 256 * 1024;
 
 export interface SecretKeyKeepingOptions {
-  /** In which Secrets are still sealed. */
+  /** The underlying store, in which Secrets are still encrypted. */
   readonly store: Store;
   readonly self: PeerId;
   readonly sealingKey: SealingKey;
@@ -64,9 +64,9 @@ type AskForKeys = () => Promise<Result<readonly SecretKey[]>>;
 export interface SecretKeyKeeping extends SecretKeys {
   /** All keys that this peer has. */
   readonly all: () => readonly SecretKey[];
-  /** Whether this peer can open what is sealed now. */
+  /** Whether this peer can decrypt the Secrets that are written now. */
   readonly isReady: () => boolean;
-  /** Starts to work. `ask` gets the keys from a peer that keeps them; its errors: unavailable. */
+  /** Starts the work. `ask` gets the keys from a peer that stores them; its errors: unavailable. */
   readonly begin: (ask: AskForKeys) => void;
   readonly stop: () => void;
 }
@@ -82,7 +82,7 @@ export function keepSecretKeys(options: SecretKeyKeepingOptions): SecretKeyKeepi
   let isLooking = false;
   let lostSinceMs: number | undefined;
 
-  /** Opens this peer's box of a key. */
+  /** Decrypts this peer's copy of a key. */
   const unboxed = (id: string): SecretKey | undefined => {
     const box = view.get(secretBoxKey(id, self));
     if (box === undefined) return undefined;
@@ -146,7 +146,7 @@ export function keepSecretKeys(options: SecretKeyKeepingOptions): SecretKeyKeepi
     return isWritten;
   };
 
-  /** Gives every keeper each key that this peer has. */
+  /** Gives each key that this peer has to every peer that should store the keys. */
   const share = (): Promise<boolean> => {
     const keepers = keepersOf(view, store.status());
     const boxes = keyIdsIn(view).flatMap((id) => {
@@ -179,8 +179,8 @@ export function keepSecretKeys(options: SecretKeyKeepingOptions): SecretKeyKeepi
   };
 
   /**
-   * A zone that was recovered from a peer without keys gets a new one, for what is written from now on. The rest opens
-   * when one of its keepers is back.
+   * A zone that was recovered from a peer without keys gets a new key for future writes. Older Secrets become readable
+   * when a peer with their key returns.
    */
   const withoutKey = async (record: NewestKey): Promise<number> => {
     lostSinceMs ??= clock.monotonicMs();
@@ -191,7 +191,7 @@ export function keepSecretKeys(options: SecretKeyKeepingOptions): SecretKeyKeepi
     return (await makeKey(record)) ? 0 : AGAIN_MS;
   };
 
-  /** Returns after which pause there may be more to do. */
+  /** Returns the delay after which there may be more to do. */
   const lead = async (): Promise<number> => {
     const record = newestKeyIn(view);
     if (record === undefined) return (await makeKey(undefined)) ? 0 : AGAIN_MS / 10;

@@ -1,4 +1,5 @@
-// The keys of sealed Secrets in the log: each in a box of its own for each peer that keeps it.
+// The records of the encryption keys for Secrets. Each key is encrypted separately (in a box) for each peer that stores
+// it.
 
 import { prefixEnd } from '../../../consensus/index.ts';
 import type { Operation, StoreStatus, StoreView } from '../../../consensus/index.ts';
@@ -12,7 +13,7 @@ import type { PeerRecord } from './records.ts';
 
 const KEY_LIFE_MS = 90 * 86_400_000;
 
-/** Tells which key seals what is written now. */
+/** Names the key that encrypts new writes. */
 export interface NewestKey {
   readonly id: string;
   readonly madeAtMs: number;
@@ -35,7 +36,7 @@ export function newestKeyIn(view: Pick<StoreView, 'get'>): NewestKey | undefined
   return kv && (JSON.parse(kv.value) as NewestKey);
 }
 
-/** The ids of all keys that somebody keeps. */
+/** The ids of all keys that some peer stores. */
 export const keyIdsIn = (view: Records): readonly string[] => [
   ...new Set(
     view
@@ -48,8 +49,8 @@ const membersIn = (view: Records): readonly PeerRecord[] =>
   view.range(peersPrefix, peersEnd).kvs.map(({ value }) => parsePeer(value));
 
 /**
- * The peers that keep the keys on disk: those with the cluster's authority, and administrators' machines, so that the
- * zone can go on from any of them. Others hold them in memory only.
+ * The peers that store the keys on disk: holders of the cluster's authority, and administrators' machines, so that the
+ * zone can be recovered from any of them. Other peers hold the keys in memory only.
  */
 export function keepersOf(
   view: Records,
@@ -62,21 +63,21 @@ export function keepersOf(
     .map(({ peer }) => peer);
 }
 
-/** When the last membership ended: whoever had it knows the keys of that time. */
+/** When a membership last ended: the former member knows the keys of that time. */
 export const lastEndIn = (view: Records): number =>
   membersIn(view).reduce((last, { endedAtMs = 0 }) => Math.max(last, endedAtMs), 0);
 
 export const isKeyDue = (view: Records, { madeAtMs }: NewestKey, nowMs: number): boolean =>
   nowMs - madeAtMs > KEY_LIFE_MS || lastEndIn(view) > madeAtMs;
 
-/** A key in a box for the peer with this sealing key. */
+/** A key, encrypted for the peer with this sealing key. */
 export const boxTo = (peer: PeerId, to: Uint8Array, { id, key }: SecretKey): Operation => ({
   type: 'put',
   key: secretBoxKey(id, peer),
   value: base64(seal(to, SECRET_KEY_PURPOSE, key)),
 });
 
-/** A key in a box for this member; undefined for strangers. */
+/** A key, encrypted for this member; undefined for a peer that is not a member. */
 export function boxOf(view: Records, peer: PeerId, key: SecretKey): Operation | undefined {
   const record = view.get(peerKey(peer));
   if (record === undefined) return undefined;

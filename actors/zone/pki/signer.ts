@@ -1,4 +1,5 @@
-// Signs certificates and tokens with the cluster's authority, for this peer and for others as far as each may have them.
+// The signer: signs certificates and tokens with the cluster's authority, for this peer and for others within their
+// rights.
 
 import type { Store } from '../../../consensus/index.ts';
 import type { PeerId } from '../../../mesh/index.ts';
@@ -18,7 +19,7 @@ import { grantedSubject, isForOwnPod } from './signing-rights.ts';
 import { subjectOf } from './x509-authority.ts';
 import type { ClientSubject } from './x509-authority.ts';
 
-/** What a node asks for may be so new that this peer has not applied it yet. */
+/** A node's request may refer to a write so recent that this peer has not applied it yet. */
 const CATCH_UP_MS = 2_000;
 
 export interface SigningDeskOptions {
@@ -41,7 +42,7 @@ export interface SigningDeskOptions {
 
 /** `asker` is the peer that gets the answer. Errors: unavailable (this peer has no authority), forbidden, invalid. */
 export interface SigningDesk {
-  /** The keys that open Secrets: each member needs them for its pods. */
+  /** The keys that decrypt Secrets: each member needs them for its pods. */
   readonly secretKeys: (asker: PeerId) => Result<readonly SecretKey[]>;
   readonly bearer: (asker: PeerId, claims: BearerClaims) => Promise<Result<string>>;
   readonly account: (
@@ -66,14 +67,14 @@ export function createSigningDesk(options: SigningDeskOptions): SigningDesk {
     return record?.endedAtMs === undefined ? record : undefined;
   };
 
-  /** Whether it holds, at the latest once this peer has caught up. */
+  /** Whether the condition holds, at the latest once this peer has caught up. */
   const holdsSoon = async (holds: () => boolean): Promise<boolean> => {
     if (holds()) return true;
     const caughtUp = await store.barrier(CATCH_UP_MS);
     return caughtUp.ok && holds();
   };
 
-  /** What a user asked for at the peer itself cannot be checked, so only an administrator's word counts. */
+  /** A user's request at the asking peer cannot be verified here, so only an administrator peer is trusted. */
   const isTrusted = (asker: PeerId): Promise<boolean> =>
     holdsSoon(() => {
       const member = memberOf(asker);
@@ -86,7 +87,7 @@ export function createSigningDesk(options: SigningDeskOptions): SigningDesk {
       return verdict.type === 'sign' && verdict.request === request;
     });
 
-  /** Others get a certificate for themselves, or for whom an approved request names. */
+  /** Other peers get a certificate for themselves, or for the subject of an approved request. */
   const subjectFor = async (
     asker: PeerId,
     request: string,

@@ -1,4 +1,4 @@
-// Keeps backups in a directory of this machine, which may be mounted from elsewhere.
+// Stores backups in a directory of this machine, which may be a network mount.
 
 import { createWriteStream, existsSync } from 'node:fs';
 import { mkdir, readdir, rename, rm, stat } from 'node:fs/promises';
@@ -8,7 +8,7 @@ import { volumeFolder } from '../backup-file.ts';
 import type { BackupPlace } from '../backup-destination.ts';
 
 export function folderPlace(directory: string, signal: AbortSignal): BackupPlace {
-  /** It is never made here: a missing one may be a disk that is not mounted. */
+  /** The directory is never created here: a missing one may be a disk that is not mounted. */
   const assertThere = async (): Promise<void> => {
     const found = await stat(directory).catch(() => undefined);
     if (found?.isDirectory() === true) return;

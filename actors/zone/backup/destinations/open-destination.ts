@@ -1,4 +1,4 @@
-// Opens the place that a schedule names.
+// Opens the backup destination that a schedule names.
 
 import type { OpenBackupPlace } from '../backup-destination.ts';
 import { bucketPlace } from './s3-bucket.ts';

@@ -1,4 +1,5 @@
-// Keeps backups in an S3 bucket, at Amazon or anywhere else. A long one is sent in parts, so it is never held as a whole.
+// Stores backups in an S3 bucket, at Amazon or elsewhere. A large backup uses a multipart upload, so it is never all in
+// memory.
 //
 //   up to one part: PUT          more: begin --> PUT each part --> complete, or abort
 
@@ -6,7 +7,7 @@ import { AwsClient } from 'aws4fetch';
 import { volumeFolder } from '../backup-file.ts';
 import type { BackupPlace, BucketAccess } from '../backup-destination.ts';
 
-/** S3 takes no smaller ones, but for the last. */
+/** S3 accepts no smaller part, except for the last. */
 const PART_BYTES = 8 << 20;
 const TRIES_LIMIT = 3;
 const DEFAULT_REGION = 'us-east-1';
@@ -27,7 +28,7 @@ export function bucketPlace(to: string, access: BucketAccess, signal: AbortSigna
   const list: BackupPlace['list'] = async (inside) => {
     const start = inside === undefined ? prefix : `${prefix}${inside}/`;
     const names: string[] = [];
-    // A thousand at a time.
+    // S3 lists a thousand keys at a time.
     for (let next: string | undefined = ''; next !== undefined;) {
       const page: Record<string, string> = next === '' ? {} : { 'continuation-token': next };
       const { text } = await ask('GET', '', { 'list-type': '2', prefix: start, ...page });
@@ -48,7 +49,7 @@ export function bucketPlace(to: string, access: BucketAccess, signal: AbortSigna
     },
     clear: async (name) => {
       const { text } = await ask('GET', '', { uploads: '', prefix: prefix + name });
-      // The uploads of its volumes have longer keys.
+      // The uploads of the backup's volumes have longer keys.
       for (const upload of text.split('<Upload>')) {
         const key = plain(/<Key>([^<]*)/.exec(upload)?.[1] ?? prefix + name);
         const uploadId = /<UploadId>([^<]*)/.exec(upload)?.[1];
@@ -77,7 +78,7 @@ function createAsk(bucket: string, access: BucketAccess, signal: AbortSignal): A
     const request = await client.sign(url, { method, ...(body === undefined ? {} : { body }) });
     const answer = await send(request, signal);
     const text = await answer.text();
-    // A long request may fail after its answer has begun with 200.
+    // A long request may fail after its response has begun with status 200.
     if (answer.ok && !text.includes('<Error>')) {
       return { text, etag: answer.headers.get('etag') ?? '' };
     }
@@ -88,7 +89,7 @@ function createAsk(bucket: string, access: BucketAccess, signal: AbortSignal): A
   };
 }
 
-/** A connection that was kept may have been closed by now, so another one is tried. */
+/** A kept-alive connection may have been closed by now, so the request is retried on another. */
 async function send(request: Request, signal: AbortSignal): Promise<Response> {
   for (let tries = 1; ; tries++) {
     try {
@@ -127,7 +128,7 @@ async function upload(ask: Ask, key: string, bytes: AsyncIterable<Uint8Array>): 
     const whole = `<CompleteMultipartUpload>${list}</CompleteMultipartUpload>`;
     await ask('POST', key, { uploadId }, whole);
   } catch (error) {
-    // What was sent costs money until it is given up.
+    // Uploaded parts cost money until the upload is aborted.
     if (uploadId !== '') await ask('DELETE', key, { uploadId }).catch(() => undefined);
     throw error;
   }

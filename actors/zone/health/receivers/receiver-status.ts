@@ -1,4 +1,4 @@
-// Whether a receiver is reached, as its status says it. Pure.
+// The status condition that says whether a receiver is reachable. Pure.
 
 import type { Result } from '../../../../runtime/index.ts';
 import { findCondition, withCondition } from '../../../kinds/meta/conditions.ts';
@@ -8,7 +8,7 @@ import type { AlertReceiver } from '../../../kinds/skein/alert-receiver-fields.t
 
 const WHY_LETTERS = 500;
 
-/** The object with its new condition; undefined while that stays as it was. */
+/** The object with its new condition; undefined if the condition is unchanged. */
 export function reachedWrite(
   receiver: Readonly<AlertReceiver>,
   outcome: Result<void>,

@@ -1,4 +1,4 @@
-// A receiver with what only its Secret says, and the port that tells it something.
+// An alert receiver, including the settings from its Secret, and the port that sends it notifications.
 
 import type { Result } from '../../../../runtime/index.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
@@ -15,20 +15,20 @@ export interface Receiver {
   readonly token?: string | undefined;
   readonly username?: string | undefined;
   readonly password?: string | undefined;
-  /** Authorities in PEM that its certificate may come from, instead of those of the system. */
+  /** The authorities (PEM) to trust for the receiver's certificate, instead of the system's. */
   readonly ca?: string | undefined;
   readonly to: readonly string[];
   readonly from: string;
 }
 
-/** Tells a receiver; without a notice it only says that the zone lives. Errors say what to mend. */
+/** Sends a notification to a receiver, or a heartbeat if there is none. Errors say what to fix. */
 export type TellReceiver = (
   receiver: Receiver,
   notice: Notice | undefined,
   signal: AbortSignal,
 ) => Promise<Result<void>>;
 
-/** A part of an address may have signs that are not escaped. */
+/** A part of a URL may contain unescaped characters. */
 function plain(part: string): string {
   try {
     return decodeURIComponent(part);

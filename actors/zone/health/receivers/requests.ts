@@ -1,4 +1,4 @@
-// What each kind of receiver is sent by HTTP. Pure.
+// Builds the HTTP request for each type of alert receiver. Pure.
 
 import { unreachable } from '../../../../runtime/index.ts';
 import { labelsOf } from '../silences.ts';
@@ -11,12 +11,12 @@ export interface ReceiverRequest {
   readonly body: string;
 }
 
-/** Longer than we wait between two times that something is told, so that it does not seem to be over. */
+/** Longer than the repeat interval of notifications, so that a firing alert does not appear resolved. */
 const LASTING_MS = 5 * 3_600_000;
-/** An ntfy server turns what is longer into an attachment. */
+/** An ntfy server turns a longer message into an attachment. */
 const NTFY_BYTES = 3_900;
 const SLACK_LETTERS = 3_000;
-/** What an ended alert has instead of a time. */
+/** Go's zero time, sent where an alert has no timestamp. */
 const NO_TIME = '0001-01-01T00:00:00Z';
 
 const timeText = (ms: number): string => new Date(ms).toISOString();
@@ -38,7 +38,7 @@ const labelled = (one: NoticedAlert, { cluster }: Notice): Readonly<Record<strin
   cluster,
 });
 
-/** What all have in common. */
+/** The entries that all alerts have in common. */
 function commonOf(
   all: readonly Readonly<Record<string, string>>[],
 ): Readonly<Record<string, string>> {
@@ -84,7 +84,7 @@ const alertmanagerBody = (notice: Notice): unknown =>
     generatorURL: notice.dashboard,
   }));
 
-/** Cut at a letter, not within one. */
+/** Truncates at a character boundary. */
 function within(text: string, bytes: number): string {
   if (Buffer.byteLength(text) <= bytes) return text;
   return `${Buffer.from(text)
@@ -93,7 +93,7 @@ function within(text: string, bytes: number): string {
     .replace(/\uFFFD$/, '')}…`;
 }
 
-/** ntfy takes a message as JSON at its root, with the topic beside it: headers could not hold every letter. */
+/** ntfy accepts a message as JSON at its root, with the topic as a field. Headers could not carry every character. */
 function ntfy(url: URL, { title, text, severity, isOver, dashboard }: Notice) {
   const [, path = '', topic = ''] = /^(.*\/)([^/]*)\/?$/.exec(url.pathname) ?? [];
   const root = new URL(url);
@@ -106,7 +106,7 @@ function ntfy(url: URL, { title, text, severity, isOver, dashboard }: Notice) {
   return { url: root, content: { topic, title, message, priority, tags, click: dashboard } };
 }
 
-/** In Slack's texts these three begin a link or a mention. */
+/** In Slack's texts these three characters begin a link or a mention. */
 const slackText = (text: string): string =>
   text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
 
@@ -130,7 +130,7 @@ function alertmanagerUrl(url: URL): URL {
   return full;
 }
 
-/** Without a notice it only says that the zone lives. */
+/** Without a notification, the request is only a heartbeat. */
 export function requestFor(receiver: Receiver, notice: Notice | undefined): ReceiverRequest {
   const { type, url } = receiver;
   const sent = (to: URL, content: unknown): ReceiverRequest => ({

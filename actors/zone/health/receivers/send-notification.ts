@@ -1,4 +1,4 @@
-// Tells receivers, by HTTPS or by e-mail: the adapter to the world outside.
+// Sends notifications to receivers, by HTTPS or by e-mail: the adapter to the outside world.
 
 import { readFileSync } from 'node:fs';
 import { asSkeinError, failed, ok, SkeinError, trusting } from '../../../../runtime/index.ts';
@@ -13,7 +13,7 @@ const ANSWER_LIMIT_BYTES = 64 << 10;
 const SHOWN_LETTERS = 200;
 const USUAL_PORTS = { 'smtp:': 587, 'smtps:': 465 };
 
-/** Where systems keep the authorities that they trust; others have only those that Node brings. */
+/** Where operating systems keep their trusted certificate authorities. Other systems get Node's built-in ones. */
 const AUTHORITIES = [
   '/etc/ssl/certs/ca-certificates.crt',
   '/etc/pki/tls/certs/ca-bundle.crt',
@@ -25,7 +25,7 @@ function systemAuthorities(): string | undefined {
     try {
       return readFileSync(path, 'latin1');
     } catch {
-      // Another system.
+      // This system keeps them elsewhere.
     }
   }
   return undefined;
@@ -36,7 +36,7 @@ export const createTeller =
   (receiver, notice, signal) => {
     if (signal.aborted)
       return Promise.resolve(failed(new SkeinError('stopped', 'this peer stops')));
-    // It is only read when something is told, so a change counts at once.
+    // The file is read for each notification, so a change takes effect at once.
     const trusted = { ...receiver, ca: receiver.ca ?? systemAuthorities() };
     if (receiver.type !== 'email') return post(trusted, notice, clock);
     return notice === undefined ? Promise.resolve(ok(undefined)) : mail(trusted, notice);
@@ -56,7 +56,7 @@ async function post(
   const { status, body } = answer.value;
   if (status >= 200 && status < 300) return ok(undefined);
   if (status >= 300 && status < 400) {
-    // What is sent may be secret, so nobody else decides where it goes.
+    // A notification may contain secrets, so redirects are not followed.
     const why = `it answers ${status}, which leads elsewhere: give its final address`;
     return failed(new SkeinError('invalid', why));
   }

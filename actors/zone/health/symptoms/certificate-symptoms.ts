@@ -1,4 +1,4 @@
-// Certificates of Ingresses that end soon, so that somebody renews them before visitors are warned.
+// Symptoms of Ingress certificates that expire soon, so that they are renewed before visitors see warnings.
 
 import { X509Certificate } from 'node:crypto';
 import type { Stored } from '../../../kinds/kinds.ts';
@@ -7,13 +7,13 @@ import type { ObjectView } from '../../../objects/objects.ts';
 import type { Symptom } from '../alert.ts';
 
 const DAY_MS = 86_400_000;
-/** What renews certificates does so long before. */
+/** Automatic renewal happens well before this. */
 const SOON_MS = 7 * DAY_MS;
 const URGENT_MS = DAY_MS;
 
 type Secret = Stored<'Secret'>;
 
-/** Objects in the store never change: there are new ones instead. */
+/** Stored objects are immutable, so results can be cached by identity. */
 const known = new WeakMap<object, number | undefined>();
 
 function endOf(secret: Secret): number | undefined {
@@ -26,12 +26,12 @@ function readEnd({ data }: Secret): number | undefined {
     const { validTo } = new X509Certificate(Buffer.from(data?.['tls.crt'] ?? '', 'base64'));
     return Date.parse(validTo);
   } catch {
-    // The Ingress has a note about it.
+    // The Ingress already has an Event about the invalid certificate.
     return undefined;
   }
 }
 
-/** The Secrets that the Ingress shows to visitors. */
+/** The Secrets with the certificates that the Ingress serves. */
 export const secretsOf = ({ spec }: Stored<'Ingress'>): readonly string[] =>
   (spec?.tls ?? []).flatMap(({ secretName = '' }) => (secretName === '' ? [] : [secretName]));
 
@@ -52,13 +52,13 @@ export function certificateSymptoms(
   const told = {
     ...thing,
     rule: 'certificate-ends',
-    // An alert keeps its words, also when that time has passed.
+    // An alert keeps its text, even after the certificate has expired.
     title: `The certificate for ${named === '' ? `${namespace}/${name}` : named} is valid only until ${timestamp(endsMs)}`,
     why: `it is in Secret ${namespace}/${name}, and browsers refuse it after that`,
     remedy: `See why nobody renewed it: skein describe ingress/${users[0]!.metadata?.name ?? ''} -n ${namespace}`,
     afterMs: 0,
   };
-  // The urgent one takes the place of the other when its time has come.
+  // The urgent symptom replaces the other one when its time comes.
   return [
     { ...told, severity: 'critical', sinceMs: endsMs - URGENT_MS },
     { ...told, severity: 'warning', sinceMs: endsMs - SOON_MS },

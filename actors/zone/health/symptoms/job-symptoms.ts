@@ -1,4 +1,4 @@
-// Jobs that failed: single ones, and the latest of a CronJob.
+// Symptoms of failed Jobs: standalone Jobs, and the latest Job of a CronJob.
 
 import { findCondition, isConditionTrue } from '../../../kinds/meta/conditions.ts';
 import { controllerOf, parseTimestamp } from '../../../kinds/meta/meta.ts';
@@ -7,12 +7,12 @@ import type { ObjectView } from '../../../objects/objects.ts';
 import type { Symptom, Thing } from '../alert.ts';
 import { podSymptoms, whoText } from './pod-symptoms.ts';
 
-/** A failure that nobody has cleared away by then is known. */
+/** A failure that has not been cleaned up after this time is assumed to be known. */
 const NEWS_MS = 24 * 3_600_000;
 
 type Job = Stored<'Job'>;
 
-/** A CronJob for its Jobs. */
+/** The subject of a Job's alerts: its CronJob, if it has one. */
 export function ownerOfJob(job: Job): Thing {
   const owner = controllerOf(job);
   return owner?.kind === 'CronJob'
@@ -31,12 +31,12 @@ export function jobSymptoms(job: Job, view: ObjectView, nowMs: number): readonly
   const ofPods = view
     .listOwnedBy('Pod', job.metadata?.uid ?? '')
     .flatMap((pod) => podSymptoms(pod, thing, nowMs));
-  // The CronJob tells how its Jobs ended.
+  // A Job of a CronJob is reported through the CronJob.
   const isOwned = controllerOf(job)?.kind === 'CronJob';
   return [...ofPods, ...(isOwned ? [] : failure(job, thing, nowMs))];
 }
 
-/** One that fails and then works is well again. */
+/** A CronJob is healthy again once a later Job succeeds. */
 export function cronJobSymptoms(
   cronJob: Stored<'CronJob'>,
   view: ObjectView,

@@ -1,11 +1,11 @@
-// What is wrong with a machine, as its Node tells.
+// Symptoms of a machine, read from its Node.
 
 import { findCondition } from '../../../kinds/meta/conditions.ts';
 import { parseTimestamp } from '../../../kinds/meta/meta.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { Symptom } from '../alert.ts';
 
-/** Peers that are stopped come back sooner, and so do machines that only blink. */
+/** A restarted peer is back sooner than this, and so is a machine after a brief outage. */
 const LOST_AFTER_MS = 60_000;
 const SHORT_AFTER_MS = 300_000;
 

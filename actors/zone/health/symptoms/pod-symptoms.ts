@@ -1,4 +1,4 @@
-// What keeps a pod from its work, told of the workload that it belongs to.
+// Symptoms of pods, reported against the workload that owns them.
 
 import type { ContainerStatus } from 'kubernetes-types/core/v1.d.ts';
 import { findCondition } from '../../../kinds/meta/conditions.ts';
@@ -8,16 +8,16 @@ import { isPodActive, isPodReady } from '../../../kinds/pod/pod-status.ts';
 import type { Symptom, Thing } from '../alert.ts';
 
 const MINUTE_MS = 60_000;
-/** A container that ran for longer did not crash at its start, and one that ended longer ago is calm again. */
+/** A container that ran for longer did not crash at startup, and one that last exited longer ago is stable again. */
 const RECENT_MS = 10 * MINUTE_MS;
 const RESTARTS_LIMIT = 3;
 const MEMORY_MS = 60 * MINUTE_MS;
-/** Images of this size and slow registries are usual. */
+/** Large images and slow registries are common. */
 const START_AFTER_MS = 5 * MINUTE_MS;
 const ROOM_AFTER_MS = 10 * MINUTE_MS;
 const MESSAGE_LETTERS = 300;
 
-/** Reasons to wait that pass by themselves. */
+/** Waiting reasons that pass by themselves. */
 const ON_THE_WAY = new Set(['', 'ContainerCreating', 'PodInitializing', 'CrashLoopBackOff']);
 
 type Pod = Stored<'Pod'>;
@@ -30,7 +30,7 @@ const containersOf = ({ status }: Pod): readonly ContainerStatus[] => [
 
 const endOf = ({ lastState, state }: ContainerStatus) => state?.terminated ?? lastState?.terminated;
 
-/** Whether there may be something to tell. Most pods are well, and cost no more than this. */
+/** Whether the pod may have symptoms. Most pods are healthy, and cost no more than this check. */
 export const isIll = (pod: Pod | undefined): boolean =>
   pod !== undefined &&
   isPodActive(pod) &&
@@ -44,7 +44,7 @@ export const isIll = (pod: Pod | undefined): boolean =>
 const short = (text: string): string =>
   text.length > MESSAGE_LETTERS ? `${text.slice(0, MESSAGE_LETTERS)}…` : text;
 
-/** The name of a thing in a title: `Deployment shop/web`. */
+/** The name of a subject in a title: `Deployment shop/web`. */
 export const whoText = ({ kind, namespace, name }: Thing): string =>
   `${kind} ${namespace === '' ? '' : `${namespace}/`}${name}`;
 
@@ -103,7 +103,7 @@ function waitings(pod: Pod, thing: Thing): readonly Found[] {
   const { name = '', namespace = '', creationTimestamp } = pod.metadata ?? {};
   const placed = findCondition(pod.status?.conditions, 'PodScheduled');
   if ((pod.spec?.nodeName ?? '') === '') {
-    // Whoever holds a pod back, such as a queue of Jobs, wants it to wait.
+    // A pod with scheduling gates, such as those of a Job queue, waits on purpose.
     const isHeld = (pod.spec?.schedulingGates ?? []).length > 0;
     if (placed?.status !== 'False' || isHeld) return [];
     return [
@@ -136,7 +136,7 @@ function waitings(pod: Pod, thing: Thing): readonly Found[] {
   });
 }
 
-/** Since when it is not ready: since it was made, if it never was. */
+/** Since when the pod has been unready: since its creation, if it was never ready. */
 export const unreadySinceMs = ({ metadata, status }: Pod): number => {
   const ready = findCondition(status?.conditions, 'Ready');
   return parseTimestamp(ready?.lastTransitionTime ?? metadata?.creationTimestamp) ?? 0;

@@ -1,4 +1,4 @@
-// Services that nobody answers for any more.
+// Symptoms of Services that have no ready endpoints.
 
 import { parseTimestamp } from '../../../kinds/meta/meta.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
@@ -11,9 +11,9 @@ import type { Symptom } from '../alert.ts';
 import { unreadySinceMs } from './pod-symptoms.ts';
 import { ownerOfPod } from './workload-symptoms.ts';
 
-/** A Service that had endpoints. */
+/** For a Service that had endpoints. */
 const LOST_AFTER_MS = 60_000;
-/** One that is new, or that nobody here has seen at work: its pods may still be starting. */
+/** For a Service that is new, or that this peer has never seen with endpoints: its pods may still be starting. */
 const NEVER_AFTER_MS = 600_000;
 
 type ServiceSymptoms = (
@@ -42,13 +42,13 @@ export function createServiceSymptoms(): ServiceSymptoms {
     }
     if (served.get(key) === 'now') served.set(key, nowMs);
     const pods = view.listSelected('Pod', namespace, selector).filter(isPodActive);
-    // Nobody wants any pods, or the slices only have to follow.
+    // No pods are wanted, or the EndpointSlices only have to catch up.
     if (pods.length === 0 || pods.some(isPodReady)) return [];
     const lostMs = served.get(key) as number | undefined;
     const madeMs = Math.min(
       ...pods.map(({ metadata }) => parseTimestamp(metadata?.creationTimestamp) ?? 0),
     );
-    // Pods that were made long after the last ones were wanted again: they are no loss.
+    // Pods that were created long after the last endpoint went are a new start, not a loss.
     const isLost = lostMs !== undefined && madeMs <= lostMs + LOST_AFTER_MS;
     const because = pods.flatMap((pod) => ownerOfPod(pod, view) ?? []).map(idOf);
     return [

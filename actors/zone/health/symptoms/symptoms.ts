@@ -1,4 +1,4 @@
-// Which things a change may have made ill or well, and what is wrong with each.
+// Finds the alert subjects that a change may affect, and computes the symptoms of each.
 
 import type { Stored } from '../../../kinds/kinds.ts';
 import { controllerOf } from '../../../kinds/meta/meta.ts';
@@ -18,7 +18,7 @@ import {
   workloadSymptoms,
 } from './workload-symptoms.ts';
 
-/** What is looked at. */
+/** The kinds that are checked for symptoms. */
 export const LOOKED_AT = [
   'Node',
   'Pod',
@@ -36,7 +36,7 @@ type Kind = (typeof LOOKED_AT)[number];
 const inNamespace = (kind: string, namespace: string, names: readonly string[]): readonly Thing[] =>
   names.map((name) => ({ kind, namespace, name }));
 
-/** Its workload, and the Services that it should answer for: without an address it is in none of their slices. */
+/** The pod's workload, and the Services that select it: a pod without an address is in none of their slices. */
 function toldByPod(pod: Stored<'Pod'>, view: ObjectView): readonly Thing[] {
   const { namespace = '', labels } = pod.metadata ?? {};
   const services = view.listSelecting('Service', namespace, labels);
@@ -45,7 +45,7 @@ function toldByPod(pod: Stored<'Pod'>, view: ObjectView): readonly Thing[] {
   return [...(owner === undefined ? [] : [owner]), ...inNamespace('Service', namespace, names)];
 }
 
-/** The things that an object says something about. */
+/** The subjects whose symptoms depend on an object. */
 function toldBy(kind: Kind, object: Stored<Kind>, view: ObjectView): readonly Thing[] {
   const { namespace = '', name = '' } = object.metadata ?? {};
   switch (kind) {
@@ -87,7 +87,7 @@ export const allThings = (view: ObjectView): readonly Thing[] =>
 
 export type SymptomsOf = (thing: Thing, view: ObjectView, nowMs: number) => readonly Symptom[];
 
-/** What is wrong with a thing, the worst first. A thing that is gone is well. */
+/** The symptoms of a subject, the worst first. A deleted subject has none. */
 export function createSymptoms(): SymptomsOf {
   const serviceSymptoms = createServiceSymptoms();
   return (thing, view, nowMs) => {
@@ -102,7 +102,7 @@ export function createSymptoms(): SymptomsOf {
     };
     if (isWorkload(kind)) {
       return from(kind, (object) =>
-        // Its Deployment speaks for it.
+        // The ReplicaSet is reported through its Deployment.
         kind === 'ReplicaSet' && controllerOf(object) !== undefined
           ? []
           : workloadSymptoms(kind, object, view, nowMs),

@@ -1,4 +1,4 @@
-// What is wrong with a workload: first what its pods say, then that there are too few of them.
+// Symptoms of a workload: first those of its pods, then that it has too few pods.
 
 import { findCondition } from '../../../kinds/meta/conditions.ts';
 import { controllerOf, parseTimestamp } from '../../../kinds/meta/meta.ts';
@@ -22,7 +22,10 @@ const thingOf = (kind: string, { metadata }: KubernetesObject): Thing => ({
   name: metadata?.name ?? '',
 });
 
-/** What a pod is told of with: its Deployment, its StatefulSet, or itself. Undefined while its owner is unknown. */
+/**
+ * The subject of a pod's alerts: its Deployment, its StatefulSet, or the pod itself. Undefined while its owner is
+ * unknown.
+ */
 export function ownerOfPod(
   pod: Stored<'Pod'>,
   view: Pick<ObjectView, 'getByUid'>,
@@ -85,7 +88,7 @@ export function workloadSymptoms(
   return [...ofPods, ...tooFew(thing, object, countOf(kind, object), pods)];
 }
 
-/** Since nothing has moved: no pod was made, became ready or ceased to be. */
+/** The symptom counts from the last progress: when a pod was last created, became ready or became unready. */
 function tooFew(
   thing: Thing,
   object: Stored<WorkloadKind>,
@@ -117,7 +120,7 @@ function tooFew(
   ];
 }
 
-/** What lacks pods at this moment, each in a few words. */
+/** The workloads that lack pods now, each described in a few words. */
 export const shortWorkloads = (view: Pick<ObjectView, 'list'>): readonly string[] =>
   WORKLOADS.flatMap((kind) =>
     view.list(kind).flatMap((object) => {

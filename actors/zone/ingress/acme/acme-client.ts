@@ -3,7 +3,7 @@
 import type { Result } from '../../../../runtime/index.ts';
 import type { AcmeAuthority } from '../../../objects/ingress/acme-authority.ts';
 
-/** What an authority asks for at a host, and the answer. */
+/** An HTTP-01 challenge for a host, and its response. */
 export interface AcmeChallenge {
   readonly token: string;
   readonly answer: string;
@@ -19,8 +19,8 @@ export interface AcmeClient {
   /** A new key for an account (PEM). */
   readonly createKey: () => string;
   /**
-   * Orders a certificate. `answer` is called with all challenges, and resolves when every peer answers them. Errors:
-   * forbidden (the authority refuses), unavailable.
+   * Orders a certificate. `answer` is called with all challenges, and resolves when every peer serves their responses.
+   * Errors: forbidden (the authority refuses), unavailable.
    */
   readonly order: (
     authority: AcmeAuthority,

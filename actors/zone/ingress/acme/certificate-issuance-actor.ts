@@ -1,4 +1,4 @@
-// The duty that gets certificates for Ingresses from an authority and renews them, one at a time.
+// The duty that obtains and renews certificates for Ingresses from an ACME authority, one at a time.
 //
 //   wish --challenges into the log--> every proxy answers --> authority --> Secret --> every proxy shows it
 //     ^--after a rest, each time twice as long--failed, with a note on the Ingress--'
@@ -22,12 +22,12 @@ const NAME = 'acme';
 const ACCOUNT_SECRET = 'skein-acme-account';
 /** Changes within this time are handled together, such as an Ingress and its Secret. */
 const SETTLE_MS = 2_000;
-/** Certificates grow old without telling. */
+/** Certificates age without causing an event. */
 const LOOK_MS = 3_600_000;
-/** After a failure; authorities shut out those who ask too often. */
+/** The backoff after a failure. Authorities rate-limit clients that ask too often. */
 const REST_MS = 60_000;
 const REST_LIMIT_MS = 6 * 3_600_000;
-/** By then every living peer has the challenges, and its proxy. */
+/** By then every live peer and its proxy have the challenge responses. */
 const SPREAD_MS = 2_000;
 
 interface AcmeArguments {
@@ -48,7 +48,7 @@ interface Rest {
 }
 
 interface AcmeState extends AcmeArguments {
-  /** By NAMESPACE/NAME of the Secret and its hosts: another wish is tried at once. */
+  /** The backoffs, by NAMESPACE/NAME of the Secret and its hosts, so that a changed request is tried at once. */
   readonly rests: Map<string, Rest>;
   readonly stop: () => void;
   /** Namespaces take turns, in the order of their names. */
@@ -166,7 +166,7 @@ const keep = (
     means,
   );
 
-/** One account for each authority, whoever has this duty. */
+/** There is one account for each authority, whichever peer holds this duty. */
 async function accountKey(
   args: AcmeArguments,
   { server }: AcmeWish,

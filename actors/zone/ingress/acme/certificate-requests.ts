@@ -1,4 +1,4 @@
-// Which certificates are wanted from an authority, by the annotations of an IngressClass. Pure.
+// Decides which certificates to request from an ACME authority, from the annotations of an IngressClass. Pure.
 
 import { X509Certificate } from 'node:crypto';
 import type { Secret } from 'kubernetes-types/core/v1.d.ts';
@@ -10,7 +10,7 @@ import { servedClassOf } from '../../../objects/ingress/ingress-classes.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 
-/** Marks the Secrets that are renewed; those of users are left alone. */
+/** Marks the Secrets that Skein renews. Users' own Secrets are left alone. */
 export const ACME_MARK = 'skein.dev/acme';
 
 export interface AcmeWish extends AcmeAuthority {
@@ -24,9 +24,9 @@ export interface AcmeWish extends AcmeAuthority {
 type View = Pick<ObjectView, 'get' | 'list'>;
 
 /**
- * Each Secret once, for all hosts of all Ingresses that name it: otherwise each certificate would lack the hosts of
- * another Ingress, and one after the other would be asked for without end. The proxies answer challenges for
- * every host, so hosts of other namespaces must be left out here.
+ * One request per Secret, for all hosts of all Ingresses that name it. Otherwise each certificate would lack the hosts
+ * of another Ingress, and they would be requested in turn forever. The proxies answer challenges for every host, so
+ * hosts of other namespaces must be left out here.
  */
 export function acmeWishes(
   view: View,
@@ -41,13 +41,13 @@ export function acmeWishes(
     const allowed = certifiableHosts.get(ownerKey({ kind: 'Ingress', namespace, name }));
     if (authority === undefined || allowed === undefined) continue;
     const { tls = [] } = ingress.spec ?? {};
-    // Of several entries without hosts, only the first is shown.
+    // Of several entries without hosts, only the first is served.
     const unnamed = tls.find(({ hosts, secretName }) => hosts === undefined && secretName);
     for (const entry of tls.filter((one) => one.hosts !== undefined || one === unnamed)) {
       const { secretName: secret = '', hosts: named = ruledHosts(ingress) } = entry;
       const key = `${namespace}/${secret}`;
       const hosts = named.filter((host) => allowed.has(host));
-      // An authority does not check a wildcard this way.
+      // An authority does not validate wildcards by HTTP-01.
       if (secret === '' || hosts.length === 0 || hosts.some((one) => one.includes('*'))) continue;
       const wish = wishes.get(key) ?? {
         ...authority,
@@ -71,7 +71,7 @@ const ruledHosts = ({ spec }: Stored<'Ingress'>): readonly string[] => [
   ...new Set((spec?.rules ?? []).flatMap(({ host = '' }) => (host === '' ? [] : [host]))),
 ];
 
-/** A third of its life is left for attempts that fail. */
+/** A third of the certificate's lifetime is left for failed attempts. */
 const RENEWED_AT = 2 / 3;
 
 function isDue(

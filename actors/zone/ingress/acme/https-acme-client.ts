@@ -1,4 +1,4 @@
-// Orders certificates from an authority over HTTPS.
+// The ACME client: orders certificates from an authority over HTTPS.
 //
 //   directory -> account -> order -> each host: challenge answered, checked -> order finalized -> certificate
 
@@ -17,11 +17,11 @@ import { x509Library } from '../../../objects/pki/x509-library.ts';
 import type { AcmeCertificate, AcmeChallenge, AcmeClient } from './acme-client.ts';
 import type { AcmeAuthority } from '../../../objects/ingress/acme-authority.ts';
 
-/** An authority may take so long to check a host, or to sign. */
+/** How long an authority may take to validate a host, or to sign. */
 const ORDER_LIMIT_MS = 180_000;
 const LOOK_MS = 2_000;
 const ANSWER_MS = 30_000;
-/** A number that was used up meanwhile is no failure. */
+/** Retry on `badNonce` (RFC 8555, section 6.5). */
 const TRIES = 5;
 const ON_THEIR_WAY = ['pending', 'ready', 'processing'];
 /** With a clock further off, new certificates would look old, and be ordered again and again. */
@@ -58,16 +58,16 @@ interface Problem {
 
 interface Answer {
   readonly text: string;
-  /** Where the object is that was made. */
+  /** The Location header: the URL of the created object. */
   readonly place: string;
 }
 
 const encode = (value: string | Uint8Array): string => Buffer.from(value).toString('base64url');
 
 interface Session {
-  /** Signed with the account's key; without a content it only reads. */
+  /** Sends a request signed with the account's key. Without content, it is a POST-as-GET. */
   readonly ask: (url: string, content?: object) => Promise<Answer>;
-  /** What the answer to a challenge ends with. */
+  /** The thumbprint of the account key, with which each challenge response ends. */
   readonly print: string;
 }
 
@@ -117,7 +117,7 @@ async function openAccount(
   signal: AbortSignal,
 ): Promise<Session> {
   const { crv, kty, x, y } = createPublicKey(key).export({ format: 'jwk' });
-  // In this order its hash names the key (RFC 7638).
+  // The key's thumbprint is the hash of its members in this order (RFC 7638).
   const jwk = { crv, kty, x, y };
   const known: { account?: string } = {};
   let number: string | undefined;
@@ -176,7 +176,7 @@ async function order(
   clock: Clock,
   signal: AbortSignal,
 ): Promise<Result<AcmeCertificate>> {
-  /** Reads it again until it is no longer on its way. */
+  /** Polls the object until it is no longer pending. */
   const settled = async <T extends { readonly status: string }>(url: string): Promise<T> => {
     for (;;) {
       const seen = JSON.parse((await ask(url)).text) as T;
@@ -191,7 +191,7 @@ async function order(
   const open: (AcmeChallenge & { readonly url: string; readonly at: string })[] = [];
   for (const at of wanted.authorizations) {
     const { status, challenges, identifier } = JSON.parse((await ask(at)).text) as Authorization;
-    // The authority remembers hosts that it has checked lately.
+    // The authority remembers hosts that it has validated recently.
     if (status === 'valid') continue;
     const challenge = challenges.find(({ type }) => type === 'http-01');
     if (challenge === undefined) {

@@ -1,4 +1,5 @@
-// The controller that founds the GatewayClass `skein`, keeps the status of Gateways, classes and routes, and records claims.
+// The Gateway controller: bootstraps the GatewayClass `skein`, maintains the status of Gateways, classes and routes,
+// and records claims.
 
 import { levelKey } from '../../../../consensus/index.ts';
 import type { StoreView } from '../../../../consensus/index.ts';
@@ -39,7 +40,7 @@ import { GATEWAY_DUTY, planClaims } from '../claim-recording.ts';
 import { TABLE, withRouteTable } from '../table-keys.ts';
 import { classStatus, gatewayStatus, routeStatus } from './gateway-status.ts';
 
-/** This key exists since the class was made, even if it was deleted later. */
+/** This key exists once the class has been created, even if the class is deleted later. */
 const FOUNDED = '/skein/gateway-class/founded';
 const CLASS = 'skein';
 const FOUND = 'found';
@@ -60,7 +61,7 @@ const allKeys = (view: ObjectView): readonly string[] => [
   ...KINDS.flatMap((kind) => keysOfKind(view, kind)),
 ];
 
-/** What the status of Gateways says of a Node. */
+/** The parts of a Node on which the status of Gateways depends. */
 const standingIn = (node: Stored<'Node'> | undefined): unknown => {
   const nodes = node === undefined ? [] : [node];
   return [answersAt(node), closedNodes(nodes), closedPorts(nodes)];

@@ -1,4 +1,4 @@
-// Gives each Gateway an address of its own where the zone has a pool of them: by a Service that leads to the proxies.
+// Gives each Gateway a dedicated address if the zone has an address pool, through a Service that routes to the proxies.
 //
 //   Gateway --Service of type LoadBalancer--> address of the pool --> node port of each machine that answers --> its proxy
 
@@ -32,16 +32,16 @@ import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
 import type { Controller, Moment, Plan } from '../../duties/controller.ts';
 
 const NAME = 'gateway-services';
-/** Names the labels and annotations that come from the Gateway, so that they go when it no longer has them. */
+/** Lists the labels and annotations that were copied from the Gateway, so that they are removed when it drops them. */
 const GIVEN = 'skein.dev/from-gateway';
 const MANAGED_BY = 'endpointslice.kubernetes.io/managed-by';
-/** Ports and addresses that others give back come without a word. */
+/** No event reports that other Services have released ports or addresses. */
 const RETRY_MS = 600_000;
 
 const keyOf = ({ metadata }: Gateway): string => workKey(metadata?.namespace, metadata?.name);
 const allKeys = (view: ObjectView): readonly string[] => listGateway(view, 'Gateway').map(keyOf);
 
-/** What the Service is for, without what is allocated for it. */
+/** The desired Service, without its allocated addresses and ports. */
 function wantedService(gateway: Gateway, name: string): Service {
   const { labels = {}, annotations = {} } = gateway.spec.infrastructure ?? {};
   const given = [Object.keys(labels), Object.keys(annotations)];
@@ -71,7 +71,7 @@ function wantedService(gateway: Gateway, name: string): Service {
     },
     spec: {
       type: 'LoadBalancer',
-      // Pods are told the address of the client, and a machine that does not answer does not get the address.
+      // Pods see the client's address, and a machine that does not serve the Gateway is not given its address.
       externalTrafficPolicy: 'Local',
       ports: ports.map((port) => ({ name: `port-${port}`, port, protocol: 'TCP' })),
       ...(asked !== undefined && { loadBalancerIP: asked }),
@@ -79,7 +79,7 @@ function wantedService(gateway: Gateway, name: string): Service {
   };
 }
 
-/** With addresses and ports, which belong to it from then on. */
+/** The write of the Service, with addresses and ports allocated to it. */
 function written(
   wanted: Service,
   old: Stored<'Service'> | undefined,
@@ -152,8 +152,8 @@ function withoutGiven({ metadata, ...service }: Stored<'Service'>): Stored<'Serv
 }
 
 /**
- * Whether nobody has changed what the Gateway wants. Labels and annotations of others stay: webhooks and tools would add
- * them again after each write.
+ * Whether the Service still matches the Gateway. Labels and annotations of other writers stay: webhooks and tools would
+ * add them again after each write.
  */
 function isAsWanted(own: Stored<'Service'>, wanted: Service): boolean {
   const hasAll = (name: 'labels' | 'annotations'): boolean =>
@@ -176,7 +176,10 @@ const comparable = ({ spec }: Readonly<Service>): unknown => [
   spec?.ports?.map(({ name, port }) => [name, port]),
 ];
 
-/** The machines whose proxies answer, for each IP family. No machine listens at an address that a cloud has for it. */
+/**
+ * The EndpointSlices of the machines whose proxies serve, for each IP family. No machine listens on an address that a
+ * cloud maps to it.
+ */
 function sliceWrites(
   service: Stored<'Service'>,
   view: ObjectView,
@@ -235,7 +238,7 @@ function reconcile(view: ObjectView, records: StoreView, key: string, moment: Mo
   const gateway = view.get(GATEWAY_KINDS.Gateway, namespace, name) as unknown as
     | Gateway
     | undefined;
-  // With the Gateway, all that it owns goes.
+  // The objects that the Gateway owns are deleted with it.
   if (gateway === undefined || gateway.metadata?.deletionTimestamp !== undefined) return NO_PLAN;
   const own = serviceOf(gateway, view);
   const serviceName = serviceNameOf(gateway);
@@ -251,7 +254,7 @@ function reconcile(view: ObjectView, records: StoreView, key: string, moment: Mo
     });
     return { writes: [{ type: 'delete', kind: 'Service', object: own }], also: freed };
   }
-  // It belongs to somebody else, and so the Gateway shares the ports of machines.
+  // The Service has another owner, so the Gateway shares the machines' ports.
   if (own === undefined && view.get('Service', namespace, serviceName) !== undefined)
     return NO_PLAN;
   const wanted = wantedService(gateway, serviceName);
@@ -261,7 +264,7 @@ function reconcile(view: ObjectView, records: StoreView, key: string, moment: Mo
   try {
     return written(wanted, own, view, records, moment);
   } catch (error) {
-    // Where no port or address is to be had, all other Gateways go on.
+    // If no port or address is available, the other Gateways must still be reconciled.
     const { message } = asSkeinError(error);
     const kind = GATEWAY_KINDS.Gateway;
     return {

@@ -1,4 +1,4 @@
-// What a Gateway, its class and its routes are told in their status. Pure.
+// Computes the status of a Gateway, its class and its routes. Pure.
 
 import { withCondition } from '../../../kinds/meta/conditions.ts';
 import {
@@ -38,7 +38,7 @@ import type { ObjectView } from '../../../objects/objects.ts';
 
 type View = Pick<ObjectView, 'get' | 'list'>;
 
-/** Undefined, or without a reason, it is good, and the type of the condition is its reason then. */
+/** A verdict that is undefined or has no reason is good, and the condition's type is then used as its reason. */
 type Verdict = (Partial<Reason> & { readonly isGood?: true }) | undefined;
 
 const isBad = (verdict: Verdict): boolean =>
@@ -170,7 +170,7 @@ function acceptance(
   };
 }
 
-/** What keeps a Gateway from the addresses that it asks for, or from any. */
+/** Why a Gateway does not get the addresses that it requests, or gets none at all. */
 function addressTrouble({ spec }: Gateway, values: readonly string[], conflicts: string): Verdict {
   const missing = (spec.addresses ?? []).flatMap(({ value }) =>
     value === undefined || values.includes(value) ? [] : [value],
@@ -189,7 +189,7 @@ const unanswered = (closed: readonly ClosedNode[]): string =>
     ? 'no machine answers for it yet'
     : `no machine answers for it: ${toldOf(closed)}`;
 
-/** Whether others have the port of a listener, on some machines or on all that answer. */
+/** Whether something else holds a listener's port, on some or all of the serving machines. */
 function portVerdict({ door }: JudgedListener, all: readonly ClosedNode[], view: View): Verdict {
   const closed = all.filter(({ port }) => port === door.port);
   if (closed.length === 0) return undefined;
@@ -213,7 +213,7 @@ function listenerConditions(
     ResolvedRefs: unresolved,
     Programmed: wrong && { ...wrong, reason: 'Invalid' },
   });
-  // This one is true where something is wrong.
+  // This condition is true when something is wrong.
   return withCondition<GatewayCondition>(
     conditions,
     {
@@ -227,7 +227,10 @@ function listenerConditions(
   );
 }
 
-/** What other controllers wrote stays, and each has its place: two that sort it differently would write without end. */
+/**
+ * The entries of other controllers stay, in their order: two controllers that sorted them differently would write
+ * forever.
+ */
 export function routeStatus(
   route: GatewayRoute,
   kind: RouteKind,

@@ -1,4 +1,4 @@
-// The duty that makes the front-proxy Secret, and renews it before its certificate ends.
+// The duty that creates the front-proxy Secret, and renews it before its certificate expires.
 
 import type { Secret } from 'kubernetes-types/core/v1.d.ts';
 import { failed, ok, randomUuid, SkeinError } from '../../../../runtime/index.ts';
@@ -11,12 +11,12 @@ import type { DutyDefinition, Fence } from '../../duties/duty.ts';
 
 const NAME = 'front-proxy';
 const DAY_MS = 86_400_000;
-/** A peer that starts has more urgent things to do than to make keys. */
+/** A peer that is starting has more urgent work than generating keys. */
 const FIRST_MS = 2_000;
-/** After a failure, such as keys of Secrets that are still missing. */
+/** The delay after a failure, such as when the encryption keys for Secrets are still missing. */
 const AGAIN_MS = 5_000;
 
-/** The data of the Secret; undefined when that of `old` holds on. */
+/** The data of the Secret; undefined if the data of `old` is still valid. */
 export type MakeFrontProxyKeys = (
   old: Secret | undefined,
   nowMs: number,

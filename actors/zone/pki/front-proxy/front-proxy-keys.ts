@@ -1,4 +1,4 @@
-// Makes the keys with which peers prove themselves to API servers of users.
+// Generates the front-proxy certificate with which peers authenticate to extension API servers.
 //
 // Whoever has such a certificate can be anybody at those servers. So it comes from an authority of its own, which this
 // API does not trust.
@@ -24,7 +24,7 @@ function authorityIn(secret: Secret | undefined, nowMs: number): KeyedCertificat
   return isAgeing(authority.certificate, AUTHORITY_LIFE_MS, nowMs) ? undefined : authority;
 }
 
-/** The data of the Secret; undefined when that of `old` holds on. */
+/** The data of the Secret; undefined if the data of `old` is still valid. */
 export async function frontProxyKeys(
   old: Secret | undefined,
   nowMs: number,

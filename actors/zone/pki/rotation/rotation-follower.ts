@@ -1,4 +1,5 @@
-// Takes each step of a new authority at this peer, and says so in the log, where the leader waits for it.
+// Applies each step of an authority rotation on this peer, and records that in the store, where the leader waits for
+// it.
 
 import type { Store } from '../../../../consensus/index.ts';
 import type { PeerId } from '../../../../mesh/index.ts';
@@ -13,17 +14,19 @@ export interface FollowingOptions {
   readonly store: Store;
   readonly self: PeerId;
   readonly clock: Clock;
-  /** Trusts and shows what the cluster's record says now. Resolves with false if it has to be tried again. */
+  /**
+   * Trusts and serves the certificates that the cluster's record now names. Resolves with false if it must be retried.
+   */
   readonly take: () => Promise<boolean>;
 }
 
-/** Watches until the returned function is called. A peer that was off takes what it missed at once. */
+/** Watches until the returned function is called. A peer that was down applies all missed steps at once. */
 export function followRotation({ store, self, clock, take }: FollowingOptions): () => void {
   const own = `${stepsPrefix}${self}`;
   let isTaking = false;
   let isStopped = false;
   let again: Timer | undefined;
-  /** The record that this peer has taken. */
+  /** The revision of the cluster's record that this peer has applied. */
   let taken = 0;
 
   const follow = async (): Promise<boolean> => {

@@ -1,5 +1,5 @@
-// Replaces the cluster's authority step by step, at the leader. Each step is one transaction, so whoever leads next
-// goes on from there.
+// Rotates the cluster's certificate authority step by step, on the leader. Each step is one transaction, so the next
+// leader can continue from there.
 
 import type { KeyValue, Operation, Store } from '../../../../consensus/index.ts';
 import { seal } from '../../../../mesh/index.ts';
@@ -30,9 +30,9 @@ import { generationOf } from '../x509-authority.ts';
 import { nextMove, publishedApis, stepTaken } from './rotation.ts';
 import type { RotationMove } from './rotation.ts';
 
-/** A step that could not be written, or waits for a peer that is dying, is looked at again after this time. */
+/** A step that could not be written, or waits for a peer that is dying, is checked again after this time. */
 const LOOK_AGAIN_MS = 1_000;
-/** Otherwise only the calendar brings news. */
+/** Otherwise only the passing of time changes anything. */
 const LOOK_LATER_MS = 86_400_000;
 
 export interface ConductingOptions {
@@ -111,7 +111,7 @@ function placeOf({ view }: Pick<Store, 'view'>): Place | undefined {
   return { kv, cluster: parseCluster(kv.value), wishKv, wish };
 }
 
-/** Whoever is dead now takes all steps at once when it returns. */
+/** A peer that is dead now applies all steps at once when it returns. */
 function isTaken({ store, isAlive }: ConductingOptions, { next }: ClusterRecord): boolean {
   if (next === undefined) return false;
   const taken = stepTaken(next);
@@ -122,7 +122,7 @@ function isTaken({ store, isAlive }: ConductingOptions, { next }: ClusterRecord)
     .every(({ peer }) => store.view.get(`${stepsPrefix}${peer}`)?.value === taken);
 }
 
-/** False if it was not written: somebody was faster, or this peer leads no more. */
+/** False if the step was not written: another write was faster, or this peer is no longer the leader. */
 async function make(options: ConductingOptions, at: Place, move: RotationMove): Promise<boolean> {
   const { objects } = options;
   const { kv, wishKv } = at;
@@ -157,7 +157,7 @@ const put = (key: string, value: unknown): Operation => ({
 interface Change {
   readonly cluster?: ClusterRecord;
   readonly operations: readonly Operation[];
-  /** The sealed keys that it replaces. */
+  /** The encrypted copies of the keys that the change replaces. */
   readonly boxes: readonly KeyValue[];
 }
 
@@ -210,7 +210,7 @@ async function changeBy(
   }
 }
 
-/** Everybody who holds the keys gets the new ones with the same transaction. */
+/** Every peer that holds the keys gets the new ones in the same transaction. */
 function resealed({ store }: ConductingOptions, authority: Authority): Omit<Change, 'cluster'> {
   const boxes = store.view.range(authorityPrefix, authorityEnd).kvs;
   const operations = boxes.map(({ key }): Operation => {

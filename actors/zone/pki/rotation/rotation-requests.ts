@@ -1,4 +1,4 @@
-// Takes an administrator's wish to replace the authority, and tells how far that is.
+// Records an administrator's request to rotate the certificate authority, and reports the rotation's progress.
 
 import { speaks } from '../../../../consensus/index.ts';
 import type { KeyValue, Store } from '../../../../consensus/index.ts';
@@ -22,13 +22,13 @@ import { stepTaken } from './rotation.ts';
 export type TrustedCluster = PublicAuthority & Pick<ClusterRecord, 'next'>;
 
 export interface RotationStatus {
-  /** Absent while nothing is replaced. */
+  /** Absent when no rotation is in progress. */
   readonly step?: RotationStep;
-  /** The certificate of the new authority (PEM), which a kubeconfig needs from the end on. */
+  /** The certificate of the new authority (PEM), which kubeconfigs need once the rotation has finished. */
   readonly authority?: string;
-  /** The names of living peers that have not taken the step yet. */
+  /** The names of live peers that have not applied the step yet. */
   readonly waitingFor: readonly string[];
-  /** The names of peers that are away, and take all steps when they return. */
+  /** The names of unreachable peers, which apply all steps when they return. */
   readonly away: readonly string[];
 }
 
@@ -76,7 +76,10 @@ export function rotationStatus(
   };
 }
 
-/** Errors: forbidden (nothing to finish yet), conflict, and those of `transact`. To begin what has begun changes nothing. */
+/**
+ * Errors: forbidden (nothing to finish yet), conflict, and those of `transact`. Beginning a rotation that is in
+ * progress changes nothing.
+ */
 export async function wishRotation(
   wish: RotationWish['wish'],
   parts: RotationParts,

@@ -1,4 +1,5 @@
-// Decides how the cluster's authority is replaced: from its record, a wish and what peers have done to the next step. Pure.
+// Certificate authority rotation: computes the next step from the cluster's record, the request and the peers'
+// progress. Pure.
 //
 //   wish: begin --> trusted ---> signing ----------------> serving ---> the new one alone
 //                   by all       certificates and tokens    APIs show
@@ -13,14 +14,17 @@ import type { ClusterRecord, PublicAuthority, RotationStep, RotationWish } from 
 
 export type RotationMove =
   | { readonly type: 'begin' }
-  /** The certificate of the present authority ends soon, and is signed anew with the same keys. */
+  /** The current authority's certificate expires soon, and is signed again with the same keys. */
   | { readonly type: 'prolong' }
   | { readonly type: 'step'; readonly step: RotationStep }
   | { readonly type: 'end' }
-  /** The wish is fulfilled, or has nothing to end. */
+  /** The request is fulfilled, or there is no rotation to finish. */
   | { readonly type: 'forget' };
 
-/** `isTaken` tells whether all living peers have taken the present step, `isOld` whether the present one ends soon. */
+/**
+ * `isTaken` says whether all live peers have applied the current step, and `isOld` whether the current authority
+ * expires soon.
+ */
 export function nextMove(
   { next }: Pick<ClusterRecord, 'next'>,
   wish: RotationWish['wish'] | undefined,
@@ -47,11 +51,11 @@ export interface Signers {
   readonly trusted: readonly PublicAuthority[];
   /** Signs certificates and tokens of users. */
   readonly users: PublicAuthority;
-  /** Signs what the APIs show. */
+  /** Signs the serving certificates of the APIs. */
   readonly apis: PublicAuthority;
 }
 
-/** Memberships, and whoever joins, belong to the present authority until the end. */
+/** Memberships, including those of joining peers, are signed by the current authority until the rotation finishes. */
 export function signersOf(cluster: PublicAuthority & Pick<ClusterRecord, 'next'>): Signers {
   const { next } = cluster;
   if (next === undefined) return { trusted: [cluster], users: cluster, apis: cluster };
@@ -80,14 +84,17 @@ export const keysOf = (
     (keys) => keys !== undefined && isSameAuthority(keys.api.certificate, apiAuthority),
   );
 
-/** What pods trust. It changes only once the new authority signs, so that they get new tokens with it. */
+/**
+ * The certificates that pods trust. They change only once the new authority signs, so that pods get new tokens with
+ * them.
+ */
 export const publishedApis = (cluster: Parameters<typeof signersOf>[0]): string =>
   cluster.next?.step === 'trusted' ? cluster.apiAuthority : trustedApis(cluster);
 
 const AGEING =
   'this kubeconfig ends when the old authority of the cluster does: print a new one with `skein kubeconfig`';
 
-/** What users hear whose certificate is of the authority with this common name. */
+/** The warning for users whose certificate was issued by the authority with this common name. */
 export const ageingWarning = (
   { next }: Pick<ClusterRecord, 'next'>,
   issuer: string,
@@ -96,6 +103,6 @@ export const ageingWarning = (
     ? undefined
     : AGEING;
 
-/** What a peer writes once it has taken a step. */
+/** The record that a peer writes once it has applied a step. */
 export const stepTaken = ({ membershipKey, step }: NonNullable<ClusterRecord['next']>): string =>
   `${step} ${membershipKey}`;
