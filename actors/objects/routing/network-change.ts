@@ -12,7 +12,7 @@ export const NETWORKS = 'networks';
 
 /** Lower ports are privileged, and the two ports after the chosen one are used too. */
 const PORTS = { least: 1_024, most: 65_533 };
-/** UDP ports that peers already use: to hear each other, and to agree which peer owns a machine's kernel rules. */
+/** UDP ports that peers already use: for the mesh, and to agree which peer owns a machine's kernel rules. */
 const TAKEN_PORTS = [7_460, 7_479];
 const RANGES_LIMIT = 64;
 

@@ -80,7 +80,7 @@ export const seenBefore = (firing: ReadonlyMap<string, Alert>): ReadonlyMap<stri
       }),
   );
 
-/** Machine names are left unchanged. */
+/** Capitalises the sentence, unless it begins with the name of a machine. */
 const titleOf = (sentence: string, peers: readonly string[]): string =>
   peers.some((name) => sentence.startsWith(name))
     ? sentence

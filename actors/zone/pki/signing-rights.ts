@@ -1,4 +1,5 @@
-// Decides what a member may have signed by a peer that holds the cluster's authority. Pure.
+// Signing rights: decides which certificates and tokens a member may get from a peer that holds the cluster's
+// authority. Pure.
 //
 //   administrator   anything: it may act as anybody anyway
 //   node            its own certificate, tokens for accounts of its own pods, and what somebody else has approved
@@ -12,7 +13,7 @@ import type { ClientSubject } from './x509-authority.ts';
 
 export const MASTERS = 'system:masters';
 
-/** Its members may look at what runs in the zone; `replication/access/default-roles.ts` binds the role. */
+/** Members of this group may view what runs in the zone; `replication/access/default-roles.ts` binds the role. */
 const PEERS_GROUP = 'skein:peers';
 /** Names the peer that a certificate belongs to, so that it ends with the membership. */
 const PEER_GROUP = 'skein:peer:';

@@ -14,7 +14,7 @@ export interface Found {
   readonly token: KeyValue | undefined;
   readonly peer: KeyValue | undefined;
   readonly name: KeyValue | undefined;
-  /** The level of the zone. It may rise meanwhile, and then the log refuses who is below it. */
+  /** The zone's format level. It may rise meanwhile, and then the Raft log refuses peers below it. */
   readonly level: number;
 }
 
@@ -74,7 +74,7 @@ export function decideRedemption(
   });
 }
 
-/** Without a valid proof, the answer does not reveal the state of the token. */
+/** Without a valid proof, the response does not reveal the state of the token. */
 export function usableToken(
   id: string,
   found: KeyValue | undefined,

@@ -35,19 +35,20 @@ export interface ClientSubject {
   readonly groups: readonly string[];
 }
 
-/** A clock that shows less than when this program was written is wrong: machines without a battery begin in the past. */
+/** A clock that shows a time before this program was written is wrong: machines without a battery boot in the past. */
 export const WRITTEN_MS = Date.UTC(2026, 0, 1);
 
 /**
- * From now for `lifeMs`, whatever clock says so: it may be ahead by half a life, or years behind. Whoever reads it may
- * have the right time, and the machine that signs gets it later. Then the certificate holds still, and is renewed.
+ * A validity period from now for `lifeMs` that tolerates a wrong clock, which may be ahead by half the lifetime, or
+ * years behind. The verifier may have the right time, and the signing machine may get it later. The certificate is then
+ * still valid, and is renewed.
  */
 export const validity = (nowMs: number, lifeMs: number): Validity => ({
   notBeforeMs: Math.max(0, nowMs - lifeMs / 2),
   notAfterMs: Math.max(nowMs, WRITTEN_MS) + lifeMs,
 });
 
-/** How often the authority of this cluster was replaced before it got this certificate (PEM). */
+/** How often the cluster's authority had been rotated before it got this certificate (PEM). */
 export const generationOf = (authority: string): number =>
   Number(/^CN=skein-.*\.(\d+)$/m.exec(new X509Certificate(authority).subject)?.[1] ?? 0);
 
@@ -55,7 +56,7 @@ export const generationOf = (authority: string): number =>
 export const isSignedBy = (certificate: string, authority: string): boolean =>
   new X509Certificate(certificate).verify(new X509Certificate(authority).publicKey);
 
-/** Whether both certificates (PEM) are of one key. */
+/** Whether both certificates (PEM) have the same key. */
 export const isSameAuthority = (one: string, other: string): boolean =>
   one === other || Buffer.compare(apiKeyOf(one), apiKeyOf(other)) === 0;
 
@@ -96,7 +97,7 @@ const times = ({ notBeforeMs, notAfterMs }: Validity) => ({
   notAfter: new Date(notAfterMs),
 });
 
-/** Makes a new self-signed authority for the API of `cluster`. Its name tells its generation. */
+/** Creates a new self-signed authority for the API of `cluster`. Its name includes its generation. */
 export async function createApiAuthority(
   cluster: string,
   period: Validity,
@@ -110,8 +111,8 @@ export async function createApiAuthority(
 }
 
 /**
- * The same authority with another period. What it has signed holds on, and whoever has the old certificate trusts new
- * signatures until that one ends.
+ * The same authority with a new validity period. Its earlier signatures stay valid, and a client with the old
+ * certificate trusts new signatures until that certificate expires.
  */
 export async function prolongApiAuthority(
   { certificate, key }: KeyedCertificate,
@@ -157,7 +158,10 @@ export const apiKeyOf = (certificate: string): Uint8Array =>
 export const signEs256 = (authority: KeyedCertificate, bytes: Uint8Array): Uint8Array =>
   signBytes('sha256', bytes, { key: authority.key, dsaEncoding: 'ieee-p1363' });
 
-/** Of authorities, which are few. To read a certificate takes longer than to verify a pod's token with its key. */
+/**
+ * The size of the cache of authority keys, which are few. Parsing a certificate takes longer than verifying a pod's
+ * token with its key.
+ */
 const KEYS_LIMIT = 8;
 const authorityKeys = createBoundedCache<KeyObject>(KEYS_LIMIT);
 

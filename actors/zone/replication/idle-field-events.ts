@@ -1,4 +1,4 @@
-// Notes on an object which of its fields have no effect, for users whose tools hide the API's warnings.
+// Records Events about an object's fields that have no effect, for users whose tools hide the API's warnings.
 
 import { hasIdleFields, idleFieldsOf } from '../../kinds/effects/idle-fields.ts';
 import { kindNames } from '../../kinds/kind-table.ts';
@@ -7,7 +7,10 @@ import type { ObjectChange, ObjectView } from '../../objects/objects.ts';
 import type { Controller, Plan } from '../duties/controller.ts';
 import { NO_PLAN } from '../duties/controller.ts';
 
-/** Most are written by peers. For a pod, the object with its template tells. */
+/**
+ * Kinds that get no such Event. Peers write most of them, and a pod's fields are reported on the object with its
+ * template.
+ */
 const UNTOLD: readonly KindId[] = ['EndpointSlice', 'IPAddress', 'Node', 'Pod'];
 
 const isOwned = ({ metadata }: Stored<KindId>): boolean =>
@@ -40,7 +43,7 @@ export const idleFieldNotes: Controller = {
   writes: {},
   kinds: kindNames.filter((kind) => hasIdleFields(kind) && !UNTOLD.includes(kind)),
   keysOf,
-  // Whoever takes over has nothing to repeat.
+  // A new holder of the duty has nothing to repeat.
   allKeys: () => [],
   reconcile,
 };

@@ -17,7 +17,10 @@ import { chargeQuotas } from '../../objects/pod-admission/quota.ts';
 export const LOOK_AGAIN_MS = 10_000;
 
 export interface PodCreation {
-  /** The first of the wanted pods, up to one that the namespace refused, and without those that others refused. */
+  /**
+   * The first of the wanted pods, up to one that the namespace refused, and without those that webhooks or policies
+   * refused.
+   */
   readonly pods: readonly Pod[];
   /** The changed usage of the namespace's quotas. */
   readonly writes: readonly ObjectWrite[];

@@ -1,4 +1,4 @@
-// Tells what a controller did to pods, in one Event for all of them, so that a thousand pods do not cause a thousand.
+// Reports what a controller did to pods in a single Event, so that a thousand pods do not cause a thousand Events.
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { KindName, KubernetesObject } from '../../kinds/kinds.ts';

@@ -1,4 +1,5 @@
-// What runs once runs in one of the zones that share its namespace: in the others its controller leaves the copy alone.
+// Run-once workloads run in only one of the zones that share their namespace. In the others, the controller ignores the
+// mirrored object.
 
 import type { Store } from '../../../consensus/index.ts';
 import type { KindName } from '../../kinds/kinds.ts';
@@ -9,7 +10,7 @@ import { prefixEnd } from '../../../consensus/index.ts';
 import type { Controller } from '../duties/controller.ts';
 import { NO_PLAN } from '../duties/controller.ts';
 
-/** The same controller, without the copies of that kind. Its keys end in NAMESPACE/NAME. */
+/** The same controller, but ignoring mirrored objects of that kind. Its keys end in NAMESPACE/NAME. */
 export function runningOnce(
   kind: KindName,
   controller: Controller,
@@ -18,7 +19,7 @@ export function runningOnce(
   const origins = originKey(storePrefix(kind));
   return {
     ...controller,
-    // A copy that is this zone's own now has not changed itself.
+    // When a mirrored object becomes this zone's own, only its origin record changes.
     watchRecords: (view, concerned) => {
       const all = (): void => concerned(controller.allKeys(view));
       return watchAlways(store, origins, prefixEnd(origins), {

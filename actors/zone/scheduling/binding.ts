@@ -31,7 +31,7 @@ export interface Parcel {
   readonly writes: readonly ObjectWrite[];
   readonly also: Pick<Transaction, 'compare' | 'success'>;
   readonly notes: readonly Note[];
-  /** What is noted once these writes have succeeded, because it had no room beside them. */
+  /** Events to record once these writes have succeeded, because they did not fit in the same transaction. */
   readonly laterNotes?: readonly Note[];
 }
 
@@ -178,7 +178,10 @@ export function bindingsTogether(
   return fits(binding, 2 * BURST_BYTES) ? [binding] : bindings(view, decisions, limit, nowMs);
 }
 
-/** So many nodes that are not ready are compared before others end: one that has just come back may have room. */
+/**
+ * The maximum number of unready nodes that a preemption requires to be unchanged: a node that has just returned may
+ * have capacity.
+ */
 const AWAY_LIMIT = 16;
 
 const unchangedNode = ({ node }: NodeView): Compare => ({
@@ -191,8 +194,8 @@ const unchangedNode = ({ node }: NodeView): Compare => ({
 const hasVictims = ({ rescue }: Unplaced): boolean => (rescue?.victims ?? []).length > 0;
 
 /**
- * Writes the reason why a pod is waiting into its condition, and the node where it will have room; undefined when both
- * are there already, so that waiting pods cause no writes.
+ * Writes into the pod's status why it is waiting, and its nominated node. Undefined when both are there already, so
+ * that waiting pods cause no writes.
  */
 function refusal(decision: Unplaced, nowMs: number): Parcel | undefined {
   const { pending, reasons, rescue, isGang } = decision;
@@ -212,7 +215,7 @@ function refusal(decision: Unplaced, nowMs: number): Parcel | undefined {
   };
 }
 
-/** Groups refusals into transactions of about `limit` pods; `preemptions` writes those of pods that others end for. */
+/** Groups refusals into transactions of about `limit` pods; `preemptions` writes those of pods that preempt others. */
 export function refusals(
   decisions: readonly Decision[],
   limit: number,
@@ -241,8 +244,8 @@ export function schedulerError(pod: Pod, why: string, nowMs: number): readonly P
 }
 
 /**
- * Ends the pods that give way and names the node for the one that waits, if that one and the node's record are
- * unchanged since the decision. So nobody ends for a pod that has gone or has its place already.
+ * Deletes the victims and sets the preemptor's nominated node, if the preemptor and the node's record are unchanged
+ * since the decision. So no pod is preempted for a pod that is gone or already bound.
  */
 export function preemptions(
   { nodes }: Pick<ClusterView, 'nodes'>,

@@ -1,4 +1,5 @@
-// Answers another zone how many copies of a pod would fit here, and at which price. Nothing is bound or kept free.
+// Computes a capacity offer for another zone: how many replicas of a pod would fit here, and at what price. Nothing is
+// bound or reserved.
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { createSeededRandom } from '../../../runtime/index.ts';
@@ -27,7 +28,7 @@ export function offerFor(view: ClusterView, { pod, handler, count, running }: Of
   const prices = pricesOf(view.nodes);
   // The home zone chooses the zone for new claims from these offers.
   const storage = { ...view.storage, zoneRefusal: () => undefined };
-  // Nobody ends for pods of another zone that may come.
+  // No pod is preempted for replicas that another zone may send.
   const decisions = schedule(
     { ...view, storage, allowsPreemption: false },
     wanted,

@@ -1,4 +1,4 @@
-// Builds the scheduler's view of the zone. What did not change since the last view is not looked at again.
+// Builds the scheduler's view of the zone. Objects that did not change since the last view are not processed again.
 
 import { prefixEnd, speaks } from '../../../consensus/index.ts';
 import type { StoreView } from '../../../consensus/index.ts';

@@ -74,11 +74,11 @@ export interface ClusterView extends JobView {
   /** The pods that hold resources of a node. */
   readonly podsOn: (node: string) => readonly Stored<'Pod'>[];
   readonly budgetsOf: (pod: Stored<'Pod'>) => readonly Stored<'PodDisruptionBudget'>[];
-  /** The pods of a budget that are ready and do not end. */
+  /** The pods of a budget that are ready and not terminating. */
   readonly healthyOf: (budget: Stored<'PodDisruptionBudget'>) => readonly Stored<'Pod'>[];
-  /** Waiting pods for which others were ended, in no order. */
+  /** Waiting pods that have preempted others, in no order. */
   readonly nominated: readonly PendingPod[];
-  /** Whether pods may be ended for more important ones. */
+  /** Whether pods may be preempted for more important ones. */
   readonly allowsPreemption: boolean;
   /** Milliseconds since the Unix epoch. */
   readonly nowMs: number;

@@ -37,7 +37,7 @@ export interface Demand {
 export interface PendingPod {
   readonly pod: Stored<'Pod'>;
   readonly demand: Demand;
-  /** What it says about other pods. */
+  /** The pod's affinity and topology spread terms. */
   readonly company: Company;
   /** Pods of the same group are spread out: those of one controller, or with the same labels. */
   readonly group: string;
@@ -56,7 +56,7 @@ export const isPending = (pod: Stored<'Pod'>): boolean =>
   isPodActive(pod) &&
   (pod.spec?.schedulerName ?? DEFAULT_NAME) === DEFAULT_NAME &&
   (pod.spec?.schedulingGates ?? []).length === 0 &&
-  // Its claims on devices are made first.
+  // The pod's ResourceClaims are created first.
   podClaims(pod.spec).every((entry) => claimNameFor(pod, entry) !== undefined);
 
 function demandOf(pod: Pod, handler: string | undefined): Demand {

@@ -1,4 +1,4 @@
-// Decides whether a node can have a pod's volumes of storage drivers: it needs the driver, and room for more volumes.
+// Decides whether a node can take a pod's CSI volumes: it needs the driver, and must stay within its volume limit.
 
 import type { StorageClass } from 'kubernetes-types/storage/v1.d.ts';
 import type { Stored } from '../../kinds/kinds.ts';
@@ -65,7 +65,7 @@ export function createDriverVolumes(storage: StorageView): DriverVolumes {
     return fresh;
   };
 
-  /** A rolling update goes on beside the old pod. Elsewhere, the new one would wait for its end. */
+  /** In a rolling update, the new pod runs beside the old one. On another node it would wait for the old pod to end. */
   const isUsedElsewhere = (pod: Stored<'Pod'>, node: string): boolean => {
     const namespace = pod.metadata?.namespace ?? '';
     const single = claimNamesOf(pod).filter((name) => {

@@ -1,4 +1,4 @@
-// Explains to a person where a pod can be and what would help: one reason and one remedy for each node.
+// Explains to users where a pod can run and what would help: one reason and one remedy for each node.
 
 import type { Stored } from '../../kinds/kinds.ts';
 import { isPodTerminal, isPodTerminating } from '../../kinds/pod/pod-status.ts';
@@ -19,12 +19,12 @@ export interface NodeExplanation {
   readonly remedy?: string;
 }
 
-/** The turn of a waiting Job. */
+/** A waiting Job's position in the queue. */
 export interface QueuePlace {
   /** From 1. */
   readonly place: number;
   readonly length: number;
-  /** Those before it, in order, as far as the person may see them. */
+  /** The Jobs ahead of it, in order, as far as the user may see them. */
   readonly before: readonly { readonly namespace: string; readonly name: string }[];
 }
 

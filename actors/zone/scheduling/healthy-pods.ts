@@ -1,11 +1,11 @@
-// The pods that a disruption budget counts on at this moment.
+// The pods that a disruption budget currently counts as healthy.
 
 import type { Stored } from '../../kinds/kinds.ts';
 import { isPodReady, isPodTerminating } from '../../kinds/pod/pod-status.ts';
 import { selectorOf } from '../../kinds/values/label-selectors.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 
-/** They are ready and do not end. */
+/** Healthy pods are ready and not terminating. */
 export const healthyPodsOf = (
   view: ObjectView,
   { metadata, spec }: Stored<'PodDisruptionBudget'>,

@@ -1,4 +1,4 @@
-// A node while a batch is decided: what it has left after the placements made so far.
+// A node's state while a batch is decided: what it has left after the placements made so far.
 
 import { isAnyTaken } from '../../kinds/pod/host-ports.ts';
 import type { PodAllocation } from '../../kinds/pod/pod-requests.ts';
@@ -6,7 +6,7 @@ import type { NodeView } from './cluster-view.ts';
 
 export interface Seat {
   readonly node: NodeView;
-  /** Its position among the seats of the batch. */
+  /** The node's index in the batch. */
   readonly at: number;
   readonly cpuMillis: number;
   readonly memoryBytes: number;
@@ -19,7 +19,7 @@ export interface Seat {
   readonly version: number;
 }
 
-/** A seat that only the batch that created it may change. */
+/** A node state that only the batch that created it may change. */
 export interface OpenSeat extends Seat {
   readonly take: (allocation: PodAllocation) => void;
 }

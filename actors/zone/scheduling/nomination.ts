@@ -1,4 +1,5 @@
-// Room for a pod that found none: others end for it, or it is kept until the Jobs there have ended.
+// Nominates a node for an unschedulable pod: either by preempting pods there, or by reserving capacity until the Jobs
+// there have ended.
 
 import { jobOf } from '../../kinds/batch/batch-options.ts';
 import { rivalsOf } from './batch/gangs.ts';
@@ -13,8 +14,8 @@ import { roomPoints } from './scores.ts';
 import type { Seat } from './node-state.ts';
 
 /**
- * Finds pods that can give way, or room that can be kept. It is reserved at once, so that the next pod does not count on
- * it.
+ * Finds victims to preempt, or capacity to reserve. The capacity is reserved at once, so that the next pod does not
+ * count on it.
  */
 export function rescueOf(batch: Batch, pending: PendingPod, alike: Alike): Rescue | undefined {
   const { view, company, taken, victims, keptRoom } = batch;
@@ -36,7 +37,7 @@ export function rescueOf(batch: Batch, pending: PendingPod, alike: Alike): Rescu
   const canPreempt = isRival !== undefined || mayPreempt(view, pending);
   const canKeep = keptRoom.mayKeep(pod);
   if (!canPreempt && !canKeep) return undefined;
-  // Where other pods matter, the next search must see what became of this one.
+  // With affinity or spread rules, the next search must see the outcome for this pod.
   if (alike.rules !== undefined && victims.size > 0) return undefined;
   const from = Math.floor(batch.random.float() * batch.seats.length);
   const seats = [...batch.seats.slice(from), ...batch.seats.slice(0, from)].filter(
@@ -62,14 +63,14 @@ function keep(batch: Batch, pending: PendingPod, rescue: Rescue): Rescue {
   return rescue;
 }
 
-/** The pod keeps the node that was named for it, whatever became of others like it. */
+/** The pod keeps its nominated node, whatever happened to similar pods. */
 function namedRescue(batch: Batch, room: RoomSearch, pending: PendingPod): Rescue | undefined {
   const seat = batch.seatOf(pending.pod.status?.nominatedNodeName ?? '');
   const isLost = seat === undefined || refusedForGood(batch, pending, seat) !== undefined;
   return isLost ? undefined : keptRescue(room, pending, seat);
 }
 
-/** Where the pod fits once all Jobs have ended: where it waits already, or else where most is free. */
+/** Where the pod fits once all Jobs have ended: its nominated node, or else the node with the most free capacity. */
 function keepingRoom(search: Search, { pod, demand }: PendingPod): Search {
   const pointsOf = (seat: Seat): number =>
     seat.node.traits.name === pod.status?.nominatedNodeName ? Infinity : roomPoints(demand, seat);

@@ -35,20 +35,20 @@ export interface Neighbours {
 export interface Place {
   /** The failure domain. */
   readonly domain: string;
-  /** Any of its seats; they are all equal for the rules about places. */
+  /** Any node of the domain; they are all equivalent for topology rules. */
   readonly sample: OpenSeat;
   readonly ranking: Ranking;
 }
 
 /** What pods with the same demand and group share. */
 export interface Alike {
-  /** What other pods have to do with it; undefined when nothing. */
+  /** The affinity and spread rules that apply; undefined if there are none. */
   readonly rules: CompanyRules | undefined;
   /** Set once no node is left: later pods of the same kind cannot be placed in this batch either. */
   reasons: Tally | undefined;
   /** The number of placements at that time. With rules, a later one may help. */
   refusedAt: number;
-  /** Set once no pods were found that could give way. */
+  /** Set once no victims for preemption were found. */
   isHopeless: boolean;
 }
 
@@ -63,17 +63,17 @@ export interface Batch {
   readonly random: Random;
   /** By likeness. */
   readonly known: Map<string, Alike>;
-  /** By demand and by what divides the nodes into places. */
+  /** By demand, and by the topology keys that divide the nodes into domains. */
   readonly ranked: Map<string, readonly Place[]>;
   readonly seatOf: (node: string) => OpenSeat | undefined;
   /** Whether all pods are bound or none. */
   readonly isGang: boolean;
-  /** The seats that got a pod in this batch. */
+  /** The nodes that got a pod in this batch. */
   readonly taken: Set<Seat>;
-  /** Rooms for waiting pods, which less important ones do not get, and for those placed in this batch. */
+  /** Capacity reserved for nominated pods, which less important pods do not get, and for pods placed in this batch. */
   readonly reserved: Map<Seat, Reserved>;
   readonly keptRoom: KeptRoom;
-  /** The running pods that were chosen to give way. */
+  /** The running pods that were chosen for preemption. */
   readonly victims: Set<Stored<'Pod'>>;
   placed: number;
 }
@@ -155,7 +155,7 @@ export const refusedForGood = (
   volumes.refuses(pending, node) ??
   devices.refuses(pending, node);
 
-/** Returns whether it was not noted before. */
+/** Records the reservation. Returns whether it is new. */
 export function note(batch: Batch, { pod, demand }: PendingPod, seat: OpenSeat): boolean {
   const uid = pod.metadata?.uid ?? '';
   const others = batch.reserved.get(seat) ?? [];

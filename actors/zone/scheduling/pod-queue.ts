@@ -34,13 +34,13 @@ export interface PodQueue {
   /** Takes up to `limit` pods of at least this priority: highest priority first, then oldest. */
   readonly take: (limit: number, priority?: number) => readonly string[];
   /**
-   * Call this when a pod found no node or its binding failed: it waits, longer each time. `awaitsCompany` is whether
-   * other pods may help by coming, not only by leaving.
+   * Call this when a pod found no node or its binding failed: it waits, longer each time. `awaitsCompany` says whether
+   * it is blocked by pod affinity or topology spread, so that new pods may help too.
    */
   readonly rest: (key: string, pod: Pod, nowMs: number, awaitsCompany?: boolean) => void;
   /**
-   * Call this when something changed that may help: waiting pods are tried as soon as their back-off allows. With
-   * `company`, only those that await some.
+   * Call this when something changed that may help: waiting pods are tried as soon as their backoff allows. `company`
+   * requeues only the pods that are blocked by pod affinity or topology spread.
    */
   readonly stir: (whom?: 'all' | 'company') => void;
   /** Moves the pods whose wait is over, and returns when the next one's is; undefined when none is waiting. */
@@ -90,7 +90,7 @@ export function createPodQueue(): PodQueue {
   const eager = createLine<Waiting>(before);
   /** The pods for which nothing has changed since they were tried. */
   const resting = createLine<Resting>(byMoment('dueMs'));
-  /** Those of them that another pod may help by coming. */
+  /** Those of them that are blocked by pod affinity or topology spread, which a new pod may help. */
   const lonely = createLine<Resting>(byMoment('dueMs'));
   /** The pods for which something has changed. They are tried after their back-off. */
   const stirred = createLine<Resting>(byMoment('notBeforeMs'));

@@ -1,5 +1,5 @@
-// Chooses which pods give way to a more important one that found no node: on one node, as few and unimportant ones as
-// will do, and against a disruption budget only where nothing else helps. Kubernetes chooses by the same order.
+// Preemption: chooses the victims for a more important pod that found no node. They are on one node, as few and as
+// unimportant as possible, and violate a disruption budget only if nothing else helps. Kubernetes uses the same order.
 
 import { lackOfRoom } from '../../objects/scheduling/allocation.ts';
 import type { Stored } from '../../kinds/kinds.ts';
@@ -18,55 +18,55 @@ type Pod = Stored<'Pod'>;
 
 /** The most nodes that are searched for victims for one pod; in a larger zone, a random part of it. */
 const NODES_LIMIT = 500;
-/** Pods that end within this time are waited for. */
+/** Pods that will terminate within this time are waited for. */
 const PATIENCE_MS = 60_000;
-/** A pod that is still there so long after its time has come is stuck. */
+/** A pod that still exists this long after its termination deadline is stuck. */
 const STUCK_MS = 60_000;
-/** The most pods that are ended at once; if more must go, the rest follows with the next decision. */
+/** The maximum number of pods to preempt at once; if more must go, the rest follows with the next decision. */
 export const VICTIMS_LIMIT = 40;
 
-/** Where a waiting pod will have room. */
+/** The node on which a waiting pod will have capacity. */
 export interface Rescue {
   readonly seat: Seat;
-  /** The pods that must end; none when it is enough to wait for those that end already. */
+  /** The pods to preempt; none if it is enough to wait for pods that are already terminating. */
   readonly victims: readonly Pod[];
 }
 
-/** The room of a node for waiting pods that were told to go there. */
+/** The capacity of a node that is reserved for the pods nominated to it. */
 export type Reserved = readonly { readonly uid: string; readonly allocation: PodAllocation }[];
 
 export interface Search {
   readonly view: ClusterView;
-  /** The nodes that only lack room, or are refused because of the pods there. */
+  /** The nodes that only lack capacity, or are refused because of the pods on them. */
   readonly seats: readonly Seat[];
-  /** Whether it was chosen for another pod, and so is as good as gone. */
+  /** Whether a pod is already the victim of another pod, and so is as good as gone. */
   readonly isVictim: (pod: Pod) => boolean;
   readonly reservedOn: (seat: Seat) => Reserved;
-  /** Whether a running pod may be ended for the waiting one. */
+  /** Whether a running pod may be preempted for the waiting one. */
   readonly yields: (pod: Pod) => boolean;
   /** Whether a running pod is waited for, because it ends by itself. */
   readonly passes: (pod: Pod) => boolean;
-  /** Whether the pod could be there for all that it says about others, if these were gone. */
+  /** Whether the pod's affinity and spread rules would allow this node if these pods were gone. */
   readonly suits: (seat: Seat, gone: readonly Pod[]) => boolean;
 }
 
 interface Candidate extends Rescue {
-  /** From the most to the least weighty; lower is better. */
+  /** From the most to the least significant criterion; lower is better. */
   readonly cost: readonly number[];
 }
 
 export const mayEndOthers = ({ spec }: Pod): boolean => spec?.preemptionPolicy !== 'Never';
 
-/** Whether it may take the place of others at all. Nearly always a look at one number. */
+/** Whether the pod may preempt any pod at all. This nearly always compares a single number. */
 export const mayPreempt = ({ census }: ClusterView, { pod }: PendingPod): boolean =>
   rankOf(pod) > census.lowestFirmness() && mayEndOthers(pod);
 
-/** How a node is looked at, whoever may be ended there. */
+/** What is needed to evaluate a node, regardless of which pods may be preempted. */
 export type RoomSearch = Pick<Search, 'view' | 'isVictim' | 'reservedOn' | 'suits'>;
 
 /**
- * The node that was named for the pod before, as long as those that end there leave it enough. It is not given up for
- * another, where more would have to end, however long theirs takes.
+ * The pod's nominated node, as long as the pods terminating there free enough capacity. However long they take, the
+ * node is not given up for another one, where more pods would have to be preempted.
  */
 export function keptRescue(
   search: RoomSearch,
@@ -120,7 +120,7 @@ export function findRescue(search: Search, pending: PendingPod): Rescue | undefi
   return best && { seat: best.seat, victims: firstOf(view, best.victims) };
 }
 
-/** At most as many as may end at once, but whole gangs. */
+/** At most as many victims as may be preempted at once, but always whole gangs. */
 const firstOf = (view: ClusterView, victims: readonly Pod[]): readonly Pod[] =>
   victims.length <= VICTIMS_LIMIT ? victims : wholeGangs(view, victims.slice(0, VICTIMS_LIMIT));
 
@@ -163,14 +163,14 @@ function candidateOn(
   return { seat, victims: all, cost };
 }
 
-/** The most important first: by priority, Jobs that give way after others, then whoever runs longer. */
+/** The most important first: by priority, then yielding Jobs after other pods, then the longest running. */
 const byImportance = (a: Pod, b: Pod): number =>
   firmnessOf(b) - firmnessOf(a) || startedMs(a) - startedMs(b);
 
 const startedMs = ({ status, metadata }: Pod): number =>
   parseTimestamp(status?.startTime ?? metadata?.creationTimestamp) ?? 0;
 
-/** How many pods of a budget may end now. */
+/** How many pods of a budget may be disrupted now. */
 type Allowance = (budget: Stored<'PodDisruptionBudget'>) => number;
 
 /** A budget's own count is a moment old: pods may have ended since, and others were chosen in this batch. */
@@ -189,7 +189,9 @@ function allowance({ view, isVictim }: Search): Allowance {
   };
 }
 
-/** Finds the pods whose end the disruption budgets do not allow, if the more important ones end as well. */
+/**
+ * Finds the pods whose preemption would violate a disruption budget, if the more important ones are preempted as well.
+ */
 function protectedBy(
   view: ClusterView,
   allowed: Allowance,

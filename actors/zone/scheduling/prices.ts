@@ -1,4 +1,4 @@
-// What a pod costs for an hour: its part of the price of its machine.
+// The hourly cost of a pod: its share of the price of its machine.
 
 import { PRICE_KEY } from '../../objects/scheduling/node-price.ts';
 import type { Tranche } from '../../objects/federation/capacity-offers.ts';
@@ -13,11 +13,11 @@ function priceOf({ node }: NodeView): number | undefined {
 
 export interface Prices {
   readonly isPriced: boolean;
-  /** Its part is the larger of its shares of the processors and of the memory. */
+  /** The pod's share is the larger of its shares of CPU and of memory. */
   readonly ofPod: (demand: Demand, node: string) => number;
 }
 
-/** A machine without a price costs as much as those in the middle. */
+/** A machine without a price costs the median price. */
 export function pricesOf(nodes: readonly NodeView[]): Prices {
   const known = new Map(nodes.map((node) => [node.traits.name, node]));
   const set = nodes.flatMap((node) => priceOf(node) ?? []).sort((a, b) => a - b);
@@ -37,7 +37,7 @@ export function pricesOf(nodes: readonly NodeView[]): Prices {
   };
 }
 
-/** Puts copies of one price together, the cheapest first. */
+/** Groups replicas by price, the cheapest first. */
 export function tranchesOf(prices: readonly number[]): Tranche[] {
   const counts = new Map<number, number>();
   for (const price of prices) counts.set(price, (counts.get(price) ?? 0) + 1);

@@ -1,4 +1,4 @@
-// All pods that wait: those of Jobs in the queue for batch work, all others in theirs.
+// The scheduler's queues: pods of Jobs wait in the batch queue, and all other pods in the pod queue.
 
 import { isInGang, jobOf, podsAtOnce } from '../../kinds/batch/batch-options.ts';
 import type { Stored } from '../../kinds/kinds.ts';
@@ -12,7 +12,7 @@ import type { PodQueue } from './pod-queue.ts';
 import { priorityOf } from './priority.ts';
 
 export interface Lines {
-  /** Those of Jobs. */
+  /** The batch queue, for pods of Jobs. */
   readonly jobs: JobQueue;
   readonly others: PodQueue;
 }
@@ -30,7 +30,7 @@ export function addPod({ jobs, others }: Lines, view: ObjectView, pod: Stored<'P
   jobs.add(key, { ...about, isGang: isInGang(pod) }, amountsOf(podRequests(pod)));
 }
 
-/** A gang may be whole because fewer pods are wanted. */
+/** A gang may have become complete because fewer pods are wanted. */
 export function jobChanged({ jobs }: Lines, { object, previous }: ObjectChange<'Job'>): 'quiet' {
   if (object !== undefined && previous !== undefined && podsAtOnce(object) < podsAtOnce(previous)) {
     jobs.renew(object.metadata?.uid ?? '');

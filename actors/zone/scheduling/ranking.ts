@@ -5,12 +5,12 @@ import type { OpenSeat } from './node-state.ts';
 
 export interface Ranked {
   readonly seat: OpenSeat;
-  /** The score, computed when the seat had this `version`. */
+  /** The score, computed when the node state had this `version`. */
   points: number;
   version: number;
 }
 
-/** Computes a seat's score; undefined when it can take no more such pods. */
+/** Computes a node's score; undefined when it can take no more such pods. */
 export type Judge = (seat: OpenSeat) => number | undefined;
 
 export interface Best {
@@ -20,8 +20,8 @@ export interface Best {
 
 export interface Ranking {
   /**
-   * The seat with the highest current score, less what it costs this pod in particular; Infinity where it cannot be. It
-   * is fast while few seats cost anything. Full seats are dropped on the way.
+   * The node with the highest current score, minus its cost for this particular pod, which is Infinity where the pod
+   * cannot run. This is fast while few nodes have a cost. Full nodes are dropped on the way.
    */
   readonly best: (costOf: (seat: OpenSeat) => number) => Best | undefined;
 }

@@ -32,16 +32,16 @@ export type Decision =
       readonly node: string;
       /** The volumes for claims of the pod that had none yet. */
       readonly volumes: readonly VolumeChoice[];
-      /** The devices for its claims, and its place among those that use them. */
+      /** The devices for the pod's claims, and its entry among the claims' consumers. */
       readonly devices: readonly DeviceChoice[];
     }
   | {
       readonly type: 'unplaced';
       readonly pending: PendingPod;
       readonly reasons: Tally;
-      /** Where it will have room once others have ended; undefined when nowhere. */
+      /** The node on which the pod will have capacity once other pods have ended; undefined if there is none. */
       readonly rescue: Rescue | undefined;
-      /** Whether it starts together with others, one of which found no node. */
+      /** Whether the pod belongs to a gang in which some pod found no node. */
       readonly isGang?: boolean;
     };
 
@@ -69,7 +69,7 @@ function bestSeat(batch: Batch, alike: Alike, pending: PendingPod): OpenSeat | u
   return best;
 }
 
-/** What so many neighbours in a domain cost. What a pod says itself comes before the spreading that it gets anyway. */
+/** The cost of this many neighbours in a domain. A pod's own terms take precedence over the default spreading. */
 export function domainCost(
   { company, demand }: PendingPod,
   { rules }: Pick<Alike, 'rules'>,
@@ -144,7 +144,7 @@ function decide(batch: Batch, pending: PendingPod): Decision {
   return { type: 'unplaced', pending, reasons: alike.reasons, rescue };
 }
 
-/** Places a pod where others made room for it. If they have not ended yet, the room is kept for it. */
+/** Places a pod on its nominated node. If the victims there have not ended yet, the capacity stays reserved for it. */
 function honour(batch: Batch, pending: PendingPod, isAsked: boolean): Decision | undefined {
   const seat = batch.seatOf(pending.pod.status?.nominatedNodeName ?? '');
   if (seat === undefined) return undefined;
@@ -154,7 +154,7 @@ function honour(batch: Batch, pending: PendingPod, isAsked: boolean): Decision |
   return undefined;
 }
 
-/** What each node has to say about one pod. */
+/** One node's verdict on one pod. */
 export interface Verdict {
   readonly seat: Seat;
   /** Undefined when the pod could be there. */
@@ -164,7 +164,7 @@ export interface Verdict {
 }
 
 export function verdictsOn(view: ClusterView, pending: PendingPod): readonly Verdict[] {
-  // Nothing is chosen, so chance has no part in it.
+  // No node is chosen, so the random seed is irrelevant.
   const batch = openBatch(view, [pending], createSeededRandom(0));
   const rules = batch.company.rulesFor(pending);
   return batch.seats.map((seat) => {
@@ -184,7 +184,7 @@ export const schedule = (
   random: Random,
 ): readonly Decision[] => decideAll(openBatch(view, pods, random), pods);
 
-/** Places all of these pods, or none. Nobody ends for them unless all have room then. */
+/** Places all of these pods, or none. No pod is preempted unless all of them fit afterwards. */
 export function scheduleTogether(
   view: ClusterView,
   pods: readonly PendingPod[],

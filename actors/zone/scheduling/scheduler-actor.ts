@@ -89,7 +89,7 @@ interface SchedulerState {
 
 type SchedulerContext = Context<SchedulerMessage>;
 
-/** Whether the pod waits for others to leave the node that was named for it. */
+/** Whether the pod waits for other pods to leave its nominated node. */
 const isNominated = (pod: Stored<'Pod'>): boolean =>
   (pod.spec?.nodeName ?? '') === '' &&
   isPodActive(pod) &&
@@ -144,7 +144,7 @@ function start(args: SchedulerArguments, ctx: SchedulerContext): SchedulerState 
   const { jobs, others } = lines;
   const census = createCensus(view);
   const holdings = createHoldings(view.list('Pod'));
-  /** The keys of waiting pods that a node was named for. */
+  /** The keys of waiting pods that have a nominated node. */
   const nominated = new Set<string>();
   const reader = createClusterReader({
     objects: view,
@@ -176,7 +176,7 @@ function start(args: SchedulerArguments, ctx: SchedulerContext): SchedulerState 
       if (isEager || (isNews && others.resting() + jobs.size() > 0)) wake();
     },
   );
-  // A node frees the room of some pods only after they are gone, and no object changes then.
+  // A node releases the resources of some pods only after they are gone, and no object changes then.
   const records = [ALLOCATIONS_PREFIX, prefixEnd(ALLOCATIONS_PREFIX)] as const;
   const stopRecords = args.store.watch(...records, args.store.view.revision(), {
     events: (_revision, events) => {
@@ -185,7 +185,7 @@ function start(args: SchedulerArguments, ctx: SchedulerContext): SchedulerState 
       jobs.stir();
       wake();
     },
-    // Pods are tried again after their longest rest in any case.
+    // Pods are retried after the maximum wait in any case.
     ended: () => undefined,
   });
   const unsubscribe = (): void => [stopObjects, stopRecords].forEach((stop) => stop());
@@ -269,7 +269,7 @@ function work(state: SchedulerState, ctx: SchedulerContext): SchedulerState {
   }
   for (const decision of decisions) {
     if (decision.type === 'placed') continue;
-    // A pod that others made room for is tried as soon as they have ended, however often it failed before.
+    // A pod that preempted others is tried as soon as they have ended, however often it failed before.
     if (decision.rescue !== undefined) lines.others.remove(keyOf(decision.pending));
     rest(state, decision.pending, restMs);
   }
@@ -292,11 +292,11 @@ function work(state: SchedulerState, ctx: SchedulerContext): SchedulerState {
 const keyOf = ({ pod: { metadata } }: Pick<PendingPod, 'pod'>): string =>
   workKey(metadata?.namespace, metadata?.name);
 
-/** Whether the pod has room, or will have it as soon as others have ended for it. */
+/** Whether the pod was placed, or will be as soon as its victims have ended. */
 const isProgress = (decision: Decision): boolean =>
   decision.type === 'placed' || (decision.rescue?.victims.length ?? 0) > 0;
 
-/** The queue of the Jobs rests as a whole. */
+/** The batch queue backs off as a whole. */
 function rest({ lines }: SchedulerState, pending: PendingPod, nowMs: number): void {
   const { pod, company } = pending;
   if (jobOf(pod) !== undefined) return;

@@ -16,7 +16,7 @@ export const NODE_POINTS = 100;
 const FREE_POINTS = 100;
 const SKEW_POINTS = 50;
 const LOAD_POINTS = 50;
-/** What a pod prefers, of nodes or of other pods, comes before everything that it does not ask for. */
+/** A pod's explicit preferences, for nodes or for other pods, outweigh all default scores. */
 export const PREFERENCE_POINTS = 5_000;
 const TAINT_POINTS = 100;
 const IMAGE_POINTS = 100;

@@ -24,7 +24,7 @@ export interface StorageView {
   readonly csiDriver: (name: string) => Stored<'CSIDriver'> | undefined;
   /** The names of volumes that are attached, or about to be. */
   readonly attachedTo: (driver: string, node: string) => readonly string[];
-  /** What drivers say of the room that they have. */
+  /** The storage capacity that drivers report. */
   readonly capacities: () => readonly Stored<'CSIStorageCapacity'>[];
 }
 

@@ -1,4 +1,4 @@
-// Where a pod can be, in order: the nodes of each place, ranked once for all pods with the same demand.
+// Ranks the nodes of each topology domain, once for all pods with the same demand.
 //
 //   demand --filter, score--> a ranking for each place --less what a node costs this pod--> its best node there
 //

@@ -56,7 +56,7 @@ export interface VolumeChoices {
   readonly take: (pending: PendingPod, node: NodeView) => readonly VolumeChoice[];
 }
 
-/** Whether others make the volumes, and neither a node nor the zone itself. */
+/** Whether an external driver creates the volumes, rather than a node or the zone itself. */
 const isDriver = (provisioner: string): boolean =>
   provisioner !== NO_PROVISIONER && isOutside(provisioner);
 

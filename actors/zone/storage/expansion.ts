@@ -48,8 +48,8 @@ export function expansion(
 }
 
 /**
- * The resizer of a driver lets its volumes grow, and writes into the claim how far it is. So do the machines with the
- * copies of a replicated one.
+ * A driver's resizer expands its volumes and reports the progress in the claim. So do the machines with the replicas of
+ * a replicated volume.
  */
 const isLeftToResizer = (view: ObjectView, claim: Claim, volume: StorageVolume): boolean =>
   (volume.spec?.csi !== undefined || isReplicated(volume)) &&

@@ -39,7 +39,7 @@ export function reconcileVolume(view: ObjectView, volume: StorageVolume, moment:
   }
   if (volume.status?.phase === phase || volume.status?.phase === 'Failed') return NO_PLAN;
   const object = { ...volume, status: volumeStatus(volume, phase, moment.nowMs) };
-  // Whoever made it for its claim deletes it, too.
+  // A volume that was provisioned for its claim is also deleted by its provisioner.
   const isMade = volume.metadata?.annotations?.[PROVISIONED_BY] !== undefined;
   if (phase !== 'Released' || policy === 'Retain' || isMade) {
     return { writes: [{ type: 'update', kind: 'PersistentVolume', object }] };
@@ -63,7 +63,7 @@ function phaseOf(view: ObjectView, volume: StorageVolume): string {
   return ref.uid === undefined ? 'Available' : 'Released';
 }
 
-/** Its node has left the zone together with the data, so nobody remains who could delete the directory. */
+/** The volume's node has left the zone together with the data, so no peer remains that could delete the directory. */
 function isLost(view: ObjectView, volume: StorageVolume): boolean {
   const node = nodeOfLocalVolume(volume);
   return node !== undefined && view.get('Node', '', node) === undefined;

@@ -67,7 +67,10 @@ function isOwn(node: string, object: ProposedObject, view: View): boolean {
   }
 }
 
-/** Signers believe what a request says of its pod. So a node asks only for its own pods, and for what these want. */
+/**
+ * Signers trust what a request says about its pod. So a node may request certificates only for its own pods, and only
+ * those that the pods ask for.
+ */
 function isOwnRequest(
   node: string,
   { type, key, before, after }: ProposedObject,
@@ -92,7 +95,10 @@ function isOwnRequest(
   );
 }
 
-/** A node says that it has a volume mounted or not, and takes it over from nodes that surely write no more. */
+/**
+ * A node may report whether it has a volume mounted, and may take it over from nodes that have certainly stopped
+ * writing.
+ */
 function isOwnHold(
   node: string,
   { type, before, after }: ProposedObject,

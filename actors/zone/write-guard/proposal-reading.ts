@@ -70,7 +70,7 @@ export function readProposal(
       continue;
     }
     if (pin === undefined) return odd(`it would write ${key} whatever that is by then`);
-    // Whoever ends the lease would also delete the object, even without the right to do so.
+    // Anyone who revoked the lease would also delete the object, even without the right to do so.
     const endsWithLease = operation.type === 'put' && (operation.lease ?? 0) !== 0;
     if (endsWithLease) return odd(`${key} would end with a lease`);
     objects.push(

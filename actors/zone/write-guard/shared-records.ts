@@ -1,4 +1,4 @@
-// Who may write the records that several folders share: nodes' allocations, and the locks of duties.
+// Write rules for the records that several features share: node allocations, and the locks of duties.
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { DUTY_PREFIX, parseHolder } from '../duties/duty.ts';
@@ -26,7 +26,7 @@ export const allocationRule = (duties: RightsOfDuties): RecordRule => ({
       behalf?.type === 'duty'
         ? duties.get(behalf.duty)?.writes.Pod?.includes('bind') === true
         : behalf?.type === 'user' && behalf.deed.subresource === 'binding';
-    // Its own node knows best whether a running pod can have more.
+    // A pod's own node knows best whether the running pod can be resized.
     const isResized = (uid: string): boolean => behalf === undefined && Object.hasOwn(was, uid);
     if (!mayBind && !added.every((uid) => isResized(uid) || mirrors(among, uid))) {
       return 'only a scheduler promises room';

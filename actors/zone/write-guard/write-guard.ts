@@ -1,4 +1,4 @@
-// Checks at the leader whether a peer may write a transaction, for the user or duty that it names.
+// The write guard: checks on the leader whether a peer may write a transaction, for the user or duty that it names.
 //
 //   transaction --> read: objects, records, from which state (proposal-reading.ts)
 //               --> may he who it is for?     user: RBAC    duty: its holder    leader: this peer    authority: a holder
@@ -53,7 +53,7 @@ export function createProposalJudge(options: JudgeOptions): ProposalJudge {
   return (proposal) => {
     const { onBehalfOf, isOwn } = proposal;
     const behalf = onBehalfOf === undefined ? undefined : parseBehalf(onBehalfOf);
-    // Nobody can check the leader's own writes. If it was replaced meanwhile, they are left to its successor.
+    // The leader's own writes cannot be checked. If the leader was replaced meanwhile, they are left to its successor.
     if (behalf?.type === 'leader') return isOwn ? undefined : overtaken();
     const why =
       onBehalfOf !== undefined && behalf === undefined
@@ -68,7 +68,7 @@ export function createProposalJudge(options: JudgeOptions): ProposalJudge {
 const overtaken = (): SkeinError =>
   new SkeinError('conflict', 'this peer does not lead the zone any more', { reason: 'judged' });
 
-/** Whether the writer does not know yet that there are webhooks or policies. */
+/** Whether the writer does not know yet that webhooks or policies exist. */
 const overtakes = ({ store }: JudgeOptions, { transaction }: Proposal): boolean =>
   admissionRevision(store) > 0 &&
   !isUnderAdmission(transaction.compare) &&

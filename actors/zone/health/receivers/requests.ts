@@ -16,7 +16,7 @@ const LASTING_MS = 5 * 3_600_000;
 /** An ntfy server turns a longer message into an attachment. */
 const NTFY_BYTES = 3_900;
 const SLACK_LETTERS = 3_000;
-/** Go's zero time, sent where an alert has no timestamp. */
+/** Go's zero time, sent as the end time of an alert that is still firing. */
 const NO_TIME = '0001-01-01T00:00:00Z';
 
 const timeText = (ms: number): string => new Date(ms).toISOString();

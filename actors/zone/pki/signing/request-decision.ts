@@ -47,7 +47,7 @@ export function verdictOn({ spec, status }: Readonly<CertificateSigningRequest>)
   return { type: 'sign', request: Buffer.from(request, 'base64').toString(), lifeMs };
 }
 
-/** Returns why nobody may get a certificate for this user; undefined when it is allowed. */
+/** Returns why no certificate may be issued for this user; undefined when it is allowed. */
 export function subjectProblem({ user, groups }: ClientSubject): string | undefined {
   if (user === '') return 'the request names no user: its subject has no common name (CN)';
   return groups.includes(MASTERS)

@@ -111,7 +111,7 @@ const editRules: PolicyRule[] = [
 const adminRules: PolicyRule[] = [
   rule(['create'], 'authorization.k8s.io', 'localsubjectaccessreviews'),
   rule([...READ, ...WRITE], RBAC_GROUP, 'rolebindings roles'),
-  // Who says where a namespace runs also says on whose disks its Secrets are, and what it costs.
+  // Choosing where a namespace runs also decides whose disks hold its Secrets, and what it costs.
   rule(WRITE, 'skein.dev', 'placements'),
 ];
 
@@ -124,7 +124,7 @@ const nodeRules: PolicyRule[] = [
   rule(READ, 'node.k8s.io', 'runtimeclasses'),
 ];
 
-/** What root of any machine of the cluster may look at: what runs where, but no Secrets, settings or logs of others. */
+/** What root on any machine of the cluster may read: what runs where, but no Secrets, settings or logs of others. */
 const peerRules: PolicyRule[] = [
   rule(
     READ,
@@ -190,7 +190,7 @@ export const DEFAULT_ROLES: readonly ClusterRole[] = [
   ]),
   role('system:node', nodeRules),
   role('skein:peer', peerRules),
-  // The answers have only what other rules let them read.
+  // Search results contain only logs that other rules let the user read.
   role('skein:log-search', [rule(['list'], 'skein.dev', 'logs')]),
   role('skein:metrics-questions', [{ ...paths('/prometheus/*'), verbs: ['get', 'post'] }]),
 ];

@@ -1,4 +1,4 @@
-// The controller that tells API servers of users how to know who asks: a ConfigMap, and the right to read it.
+// The controller that publishes how extension API servers authenticate requests: a ConfigMap, and the right to read it.
 
 import type { ConfigMap } from 'kubernetes-types/core/v1.d.ts';
 import type { Role, RoleBinding } from 'kubernetes-types/rbac/v1.d.ts';
@@ -15,7 +15,7 @@ const NAMESPACE = 'kube-system';
 const CONFIG_MAP = 'extension-apiserver-authentication';
 const READER = `${CONFIG_MAP}-reader`;
 
-/** How peers tell who asks; each is a list in JSON. */
+/** The headers in which peers identify the requesting user; each value is a JSON list. */
 const HEADERS = {
   'requestheader-allowed-names': [FRONT_PROXY.user],
   'requestheader-username-headers': ['X-Remote-User'],
@@ -57,7 +57,7 @@ function planFor(kind: (typeof OBJECTS)[number], given: object, { nowMs, random 
 function configPlan(view: ObjectView, authority: string | undefined, moment: Moment): Plan {
   const found = view.get('ConfigMap', NAMESPACE, CONFIG_MAP);
   const proxies = frontProxyAuthority(view);
-  // Without both, servers would start and then trust nobody.
+  // Without both, extension servers would start and then trust no client.
   if (authority === undefined || proxies === undefined) return NO_PLAN;
   const data: ConfigMap['data'] = {
     'client-ca-file': authority,

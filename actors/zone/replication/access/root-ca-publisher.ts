@@ -19,7 +19,7 @@ export const rootCaPublisher = (authority: () => string | undefined): Controller
   keysOf: ({ kind, key }, view) => {
     if (kind === 'Namespace') return [key.name];
     if (key.name !== CONFIG_MAP) return [];
-    // Whoever replaces the authority writes it to the first one, and the others follow.
+    // A rotation of the authority writes the ConfigMap in kube-system, and the other namespaces follow.
     return key.namespace === 'kube-system' ? namespacesIn(view) : [key.namespace];
   },
   allKeys: namespacesIn,

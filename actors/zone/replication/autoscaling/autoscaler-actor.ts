@@ -39,9 +39,9 @@ interface Measured {
 
 const NOTHING: Measured = { usages: new Map(), exported: new Map() };
 
-/** Who knows other metrics than CPU and memory. */
+/** The sources of metrics other than CPU and memory. */
 export interface MetricSources {
-  /** What pods export. */
+  /** The series that pods export. */
   readonly series?: () => LeafSource | undefined;
   /** Reaches the servers of APIServices. */
   readonly ask?: AskService;
@@ -68,16 +68,16 @@ type AutoscalerMessage =
 
 interface AutoscalerState extends AutoscalerArguments {
   readonly histories: Map<string, ScalingHistory>;
-  /** New, changed and deleted ones that nobody has looked at. */
+  /** New, changed and deleted autoscalers that have not been processed yet. */
   readonly changed: Set<string>;
-  /** Those that are being measured or written. */
+  /** Autoscalers that are being measured or written. */
   readonly busy: Set<string>;
   readonly unsubscribe: () => void;
 }
 
 type Doing = Context<AutoscalerMessage>;
 
-/** Its status is written here, and changes nothing. */
+/** This actor writes the status itself, so a status change is ignored. */
 function isNews({ object, previous }: ObjectChange): boolean {
   const [now, before] = [object, previous] as (Stored<'HorizontalPodAutoscaler'> | undefined)[];
   return now === undefined || !sameJson(now.spec, before?.spec);
@@ -109,7 +109,10 @@ const read = ({ objects }: AutoscalerState, key: string) => {
   return objects.view.get('HorizontalPodAutoscaler', namespace, name);
 };
 
-/** A server that has taken a metric's API is asked first. What it does not give, pods may export. */
+/**
+ * An extension server that serves a metric's API is queried first. Metrics that it does not provide may be exported by
+ * pods.
+ */
 async function readExported(
   { objects: { view }, sources: { series, ask } }: AutoscalerState,
   { metadata, spec }: Stored<'HorizontalPodAutoscaler'>,
@@ -232,7 +235,7 @@ const autoscalerActor: Actor<AutoscalerMessage, AutoscalerState, AutoscalerArgum
   stopped: (state) => state.unsubscribe(),
 };
 
-/** The duty that scales workloads. Nobody takes it while there are no autoscalers. */
+/** The duty that scales workloads. No peer takes it while there are no autoscalers. */
 export const autoscalerDuty = (
   objects: Objects,
   usage: UsageCollection,

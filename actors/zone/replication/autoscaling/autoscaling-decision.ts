@@ -38,7 +38,7 @@ export interface Facts {
 export interface Decision {
   readonly writes: readonly ObjectWrite[];
   readonly notes: readonly Note[];
-  /** What counts once the decision is written. */
+  /** The history that applies once the decision is written. */
   readonly history: ScalingHistory | undefined;
 }
 
@@ -51,7 +51,7 @@ interface Outcome {
   /** The size that the target gets, and why; undefined when it stays. */
   readonly size?: { readonly replicas: number; readonly why: string } | undefined;
   readonly history?: ScalingHistory;
-  /** Nothing could be decided, so the size that was wanted before is still shown. */
+  /** No decision was possible, so the status keeps the previous desired size. */
   readonly isFailed?: true;
 }
 
@@ -106,7 +106,7 @@ function selectorProblem(
   return refusal('AmbiguousSelector', message);
 }
 
-/** What the metrics ask for, within windows and limits. */
+/** The size that the metrics recommend, within stabilisation windows and limits. */
 function byMetrics(
   facts: Facts,
   autoscaler: HorizontalPodAutoscaler,
@@ -166,7 +166,7 @@ function byMetrics(
 const hasScaledToZero = ({ status }: HorizontalPodAutoscaler): boolean =>
   findCondition(status?.conditions, 'ScaledToZero')?.status === 'True';
 
-/** What a new size changes of that. */
+/** How a new size changes the scaled-to-zero condition. */
 function zeroConditions(autoscaler: HorizontalPodAutoscaler, replicas: number): Conditions {
   if (replicas === 0) {
     const message = 'the HPA controller scaled the workload to zero';
@@ -186,7 +186,7 @@ function outcomeFor(
 ): Outcome {
   const { minReplicas: min = 1, maxReplicas: max } = autoscaler.spec!;
   const { replicas } = target;
-  // Whoever sets the size to zero by hand wants it to stay so.
+  // A user who scales to zero by hand wants the size to stay zero.
   if (replicas === 0 && !hasScaledToZero(autoscaler)) {
     const message = 'scaling is disabled since the replica count of the target is zero';
     const disabled = condition('ScalingActive', false, 'ScalingDisabled', message);
@@ -255,7 +255,7 @@ export function decideScale(facts: Facts, autoscaler: Stored<'HorizontalPodAutos
     return finish({ conditions, notes }, { desiredReplicas }, facts.history);
   }
   const { replicas } = target;
-  // Whoever takes over does not shrink the target before he has seen a whole window.
+  // A new holder of the duty does not shrink the target before it has observed a whole window.
   const history = facts.history ?? remember(NOTHING_ASKED, replicas, 0, nowMs);
   const outcome = outcomeFor(facts, autoscaler, target, history);
   const { size } = outcome;

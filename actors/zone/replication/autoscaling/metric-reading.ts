@@ -1,4 +1,4 @@
-// Reads one metric of an autoscaler: what it asks for, or why it says nothing, in Kubernetes' words.
+// Reads one metric of an autoscaler: the size it recommends, or why it has no value, in Kubernetes' wording.
 
 import type {
   ExternalMetricSource,
@@ -39,7 +39,7 @@ export interface Reading {
 export interface NoReading {
   readonly reason: string;
   readonly message: string;
-  /** Which of the metrics it was. */
+  /** Which metric failed. */
   readonly what: string;
 }
 
@@ -107,10 +107,10 @@ function readResource(
   };
 }
 
-/** The value, why a server gave none, or undefined when nobody has it. */
+/** The value, or why a server returned none, or undefined if no source has the metric. */
 type Told = MetricNow | string | undefined;
 
-/** As many pods as bring the average of what they export to its target. */
+/** A Pods metric: the number of pods that brings the average of their exported values to the target. */
 function readPods(
   readable: Readable,
   { metric, target }: PodsMetricSource,
@@ -153,7 +153,7 @@ function readPods(
   };
 }
 
-/** As many pods as bring a value of the whole to its target, or to that for each pod. */
+/** The number of pods that brings a total value to its target, or to the target per pod. */
 function byTotal(readable: Readable, total: number, { type, value, averageValue }: MetricTarget) {
   const { autoscaler, elsewhere = 0 } = readable;
   const { replicas, pods } = readable.target;
@@ -171,7 +171,7 @@ function byTotal(readable: Readable, total: number, { type, value, averageValue 
   const current = { value: millisQuantity(millis) };
   if (replicas === 0) return { replicas: Math.ceil(ratio), current };
   if (isWithin(ratio)) return { replicas, current };
-  // Pods that are still starting have not lowered the value yet: counting them would ask for ever more.
+  // Pods that are still starting have not lowered the value yet: counting them would scale up without end.
   const ready = pods.filter((pod) => isPodActive(pod) && isPodReady(pod)).length + elsewhere;
   const proposed = Math.ceil(ratio * ready);
   return { replicas: ratio > 1 ? Math.max(replicas, proposed) : proposed, current };

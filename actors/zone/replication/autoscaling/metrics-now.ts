@@ -1,8 +1,8 @@
-// What the metrics that an autoscaler names are now, whoever has told it.
+// The current values of the metrics that an autoscaler names, from any source.
 
 import type { MetricSpec } from 'kubernetes-types/autoscaling/v2.d.ts';
 
-/** Larger values count as this one, so that nothing that is computed from them is infinite. */
+/** Larger values are clamped to this, so that nothing computed from them is infinite. */
 const VALUE_LIMIT = Number.MAX_SAFE_INTEGER;
 
 /** For each pod by name, and for all together. */
@@ -11,14 +11,14 @@ export interface MetricNow {
   readonly sum: number;
 }
 
-/** By `metricKey`. A text says why a server gave no value; what nobody has is missing. */
+/** By `metricKey`. A string says why a server returned no value; a metric that no source has is missing. */
 export type MetricsNow = ReadonlyMap<string, MetricNow | string>;
 
-/** Without the target, so a value still counts if that has changed while it was read. */
+/** The key omits the target, so a value still counts if the target changed while it was read. */
 export const metricKey = ({ type, pods, object, external }: MetricSpec): string =>
   JSON.stringify([type, (pods ?? object ?? external)?.metric, object?.describedObject]);
 
-/** Of values with the name of their pod, which is empty where they have none. */
+/** Sums values that are paired with the name of their pod, which is empty if they have none. */
 export function summedUp(values: readonly (readonly [pod: string, value: number])[]): MetricNow {
   const pods = new Map<string, number>();
   let sum = 0;

@@ -1,4 +1,4 @@
-// What the pods of an autoscaler's target use and request of one resource: thousandths of processors, or bytes.
+// The usage and requests of one resource by the pods of an autoscaler's target, in millicores or bytes.
 
 import type { Container, Pod } from 'kubernetes-types/core/v1.d.ts';
 import { podLevelResources, podRequests } from '../../../kinds/pod/pod-requests.ts';
@@ -44,7 +44,7 @@ export function podMetrics(
   return metrics;
 }
 
-/** Those that run as long as the pod. */
+/** The containers that run for the pod's whole lifetime. */
 const lasting = ({ spec }: Pod): readonly Container[] => [
   ...(spec?.containers ?? []),
   ...(spec?.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always'),

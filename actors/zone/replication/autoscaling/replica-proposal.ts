@@ -1,4 +1,4 @@
-// How many pods one metric asks for: as many as bring the average to its target. Pure.
+// The replica count that one metric recommends: as many pods as bring the average to its target. Pure.
 //
 // Pods without a measurement, and those that have only just started, count so that they can only soften the change:
 // as idle when there should be more pods, as busy when there should be fewer.
@@ -9,7 +9,7 @@ import { isPodTerminating, isSuperseded } from '../../../kinds/pod/pod-status.ts
 import { requestOf } from './pod-metrics.ts';
 import type { Measure, PodMetric, PodMetrics } from './pod-metrics.ts';
 
-/** So long a pod may be busy with its start, which says nothing of its load. */
+/** For this long a pod may be busy starting up, which says nothing about its load. */
 const START_MS = 5 * 60_000;
 /** A pod that lost its readiness later than this after its start has been ready. */
 const FIRST_READINESS_MS = 30_000;
@@ -30,7 +30,7 @@ export interface Question {
   readonly tolerance: Tolerance;
   readonly replicas: number;
   readonly pods: readonly Pod[];
-  /** Pods in other zones. They are taken to be as busy as those that are measured. */
+  /** The number of pods in other zones. They are assumed to be as busy as the measured pods. */
   readonly elsewhere?: number | undefined;
   readonly metrics: PodMetrics;
   readonly nowMs: number;
@@ -39,11 +39,11 @@ export interface Question {
 export interface Proposal {
   readonly replicas: number;
   readonly average: number;
-  /** In percent of the requests; only when the target is. */
+  /** In percent of the requests; set only if the target is a utilization. */
   readonly utilization?: number;
 }
 
-/** Whether this measurement says nothing, because the pod is starting or was never ready. */
+/** Whether this measurement is meaningless, because the pod is starting or was never ready. */
 function isStarting({ status }: Pod, { takenAtMs, windowMs }: PodMetric, nowMs: number): boolean {
   const ready = findCondition(status?.conditions, 'Ready');
   if (ready === undefined || status?.startTime === undefined) return true;
@@ -86,7 +86,7 @@ const total = (values: Iterable<number>): number => {
 };
 
 interface Load {
-  /** 1 when it is as it should be. */
+  /** The ratio of the load to its target: 1 when on target. */
   readonly ratio: number;
   readonly average: number;
   readonly utilization?: number;
@@ -147,7 +147,7 @@ export function proposeReplicas(question: Question): Proposal | string {
   ]);
   const softened = loadOf(all, requests, target).ratio;
   const proposed = Math.ceil(softened * (all.size + elsewhere));
-  // What is only assumed must not turn the direction.
+  // Assumed values must not reverse the direction of scaling.
   const isTurned =
     ratio > 1 ? softened < 1 || proposed < replicas : softened > 1 || proposed > replicas;
   return isWithin(softened) || isTurned ? stay : { replicas: proposed, ...seen };

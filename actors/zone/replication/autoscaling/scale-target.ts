@@ -47,7 +47,7 @@ export function scaleTargetOf(
   return { kind, object, replicas, selector, pods };
 }
 
-/** The pods that count. Users' kinds name them in a text. */
+/** The selector of the target's pods. Custom resources give it as a string. */
 function selectorIn({ id, scale }: ServedKind, object: KubernetesObject): Selector | undefined {
   if (isCustom(id)) {
     const text = scale?.selector === undefined ? '' : textAt(object, scale.selector);

@@ -1,15 +1,15 @@
-// How fast an autoscaler may follow its metrics: windows that smooth what they ask for, and limits for each step. Pure.
+// An autoscaler's `behavior`: stabilisation windows that smooth its recommendations, and limits for each step. Pure.
 
 import type {
   HorizontalPodAutoscalerBehavior,
   HPAScalingRules,
 } from 'kubernetes-types/autoscaling/v2.d.ts';
 
-/** What is remembered of one autoscaler, by whoever runs it. */
+/** One autoscaler's history, held by the peer that runs it. */
 export interface ScalingHistory {
-  /** What the metrics asked for. */
+  /** The past recommendations of the metrics. */
   readonly asked: readonly { readonly atMs: number; readonly replicas: number }[];
-  /** What was done; negative when pods were removed. */
+  /** The past scaling steps; negative when pods were removed. */
   readonly steps: readonly { readonly atMs: number; readonly by: number }[];
 }
 
@@ -24,14 +24,14 @@ export interface Wish {
   readonly max: number;
   /** The present size. */
   readonly replicas: number;
-  /** What the metrics ask for. */
+  /** The size that the metrics recommend. */
   readonly desired: number;
   readonly nowMs: number;
 }
 
 export interface Pace {
   readonly replicas: number;
-  /** Why another size is applied than the metrics ask for now; undefined when it is the same. */
+  /** Why the applied size differs from the current recommendation; undefined if it does not. */
   readonly stabilized: Said | undefined;
   /** Whether a limit applies, and which. */
   readonly isLimited: boolean;
@@ -43,7 +43,7 @@ interface Said {
   readonly message: string;
 }
 
-/** Adds to the history, and forgets what no rule can ask for any more. */
+/** Adds to the history, and drops entries that are too old for any rule. */
 export function remember(
   { asked, steps }: ScalingHistory,
   desired: number,
@@ -57,7 +57,7 @@ export function remember(
   };
 }
 
-/** Grows only to the least, and shrinks only to the most that was asked for within a window. */
+/** Grows only to the lowest, and shrinks only to the highest recommendation within a window. */
 function stabilize({ behavior, history, replicas, desired, nowMs }: Wish): number {
   const since = (seconds: number): readonly number[] =>
     history.asked.filter(({ atMs }) => atMs > nowMs - seconds * 1_000).map((one) => one.replicas);
@@ -86,7 +86,7 @@ function reach(
   });
   const isWide = rules?.selectPolicy !== 'Min';
   const furthest = isWide === (direction === 1) ? Math.max(...sizes) : Math.min(...sizes);
-  // What was done already may be more than the rules allow; that is not taken back.
+  // Earlier steps may already exceed what the rules allow; they are not reverted.
   return direction === 1 ? Math.max(furthest, replicas) : Math.min(furthest, replicas);
 }
 

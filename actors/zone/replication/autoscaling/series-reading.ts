@@ -12,7 +12,7 @@ import type { Matcher } from '../../../promql/matchers.ts';
 import { metricKey, summedUp } from './metrics-now.ts';
 import type { MetricsNow } from './metrics-now.ts';
 
-/** Counters are read as a rate for each second over this time. */
+/** Counters are read as a per-second rate over this window. */
 const RATE_MS = 120_000;
 const COUNTER = /_total$/;
 
@@ -32,7 +32,7 @@ function matcherOf({ key, operator, values }: LabelRequirement): Matcher {
   }
 }
 
-/** Only of the namespace of the autoscaler, so that it tells nothing of others. */
+/** Queries only the autoscaler's namespace, so that it reveals nothing about others. */
 function questionOf(
   { name, selector }: MetricIdentifier,
   namespace: readonly Matcher[],

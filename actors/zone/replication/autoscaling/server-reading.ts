@@ -1,4 +1,4 @@
-// Reads the metrics that an autoscaler names from users' servers, such as KEDA's or Prometheus' adapter.
+// Reads the metrics that an autoscaler names from extension API servers, such as KEDA's or the Prometheus adapter.
 
 import type { MetricSpec, ObjectMetricSource } from 'kubernetes-types/autoscaling/v2.d.ts';
 import { formatSelector, selectorOf } from '../../../kinds/values/label-selectors.ts';
@@ -16,7 +16,7 @@ import type {
 import { metricKey, summedUp } from './metrics-now.ts';
 import type { MetricNow, MetricsNow } from './metrics-now.ts';
 
-/** Less than the time between two looks. Such servers ask others in their turn. */
+/** Shorter than the autoscaler's sync interval. These servers query other systems in turn. */
 const ANSWER_MS = 10_000;
 const SHOWN_LETTERS = 300;
 
@@ -29,7 +29,7 @@ const API_SERVICES = {
 export interface Asker {
   readonly view: ObjectView;
   readonly ask: AskService;
-  /** Of the autoscaler. Nothing of others is asked for. */
+  /** The autoscaler's namespace. No other namespace is queried. */
   readonly namespace: string;
   /** Chooses the pods of its target. */
   readonly selector: Selector;
@@ -87,7 +87,7 @@ interface Item {
   readonly describedObject?: { readonly name?: unknown } | null;
 }
 
-/** One item that cannot be read spoils all: a sum without it would shrink the target. */
+/** One unreadable item invalidates all: a sum without it would shrink the target. */
 function valuesIn({ status, body }: ServiceAnswer): MetricNow | string {
   const { items, message } = parsed(body);
   if (status !== 200) {
@@ -105,7 +105,7 @@ function valuesIn({ status, body }: ServiceAnswer): MetricNow | string {
   return Number.isFinite(now.sum) ? now : 'a value is no quantity';
 }
 
-/** Undefined when no server has taken the API. */
+/** Undefined if no extension server serves the API. */
 async function readFromServer(asker: Asker, { api, steps, query }: Place) {
   const { view, ask, namespace } = asker;
   const [server] = API_SERVICES[api].flatMap((name) => view.get('APIService', '', name) ?? []);

@@ -21,9 +21,9 @@ import { LOOK_AGAIN_MS } from '../pod-creation.ts';
 import { createRun, runName } from './cron-run.ts';
 import { surplusRuns } from './finished-runs.ts';
 
-/** Clocks of peers differ a little; a Job is created this long after its moment, so that none comes too early. */
+/** The clocks of peers differ a little, so a Job is created this long after its scheduled time and never too early. */
 const LATE_MS = 100;
-/** With more missed moments than this, something is wrong. */
+/** With more missed schedules than this, something is wrong. */
 const MISSED_LIMIT = 100;
 /** The most old Jobs that are deleted together; the rest follows at once. */
 const BURST_LIMIT = 50;
@@ -36,7 +36,7 @@ interface Decision {
   readonly writes: readonly ObjectWrite[];
   readonly notes: readonly Note[];
   readonly active: Active;
-  /** The moment that is dealt with. */
+  /** The scheduled time that this decision handles. */
   readonly doneMs?: number;
   readonly isRefused?: boolean;
 }
@@ -57,7 +57,7 @@ const referenceTo = ({ metadata }: Job): Active[number] => ({
   uid: metadata?.uid ?? '',
 });
 
-/** The Jobs of its own that still run; it also tells what became of the others. */
+/** The CronJob's Jobs that still run. Also reports what became of its other Jobs. */
 function stillActive(
   cronJob: CronJob,
   runs: readonly Job[],
@@ -86,7 +86,7 @@ function remove(cronJob: CronJob, runs: readonly Stored<'Job'>[]): Omit<Decision
   };
 }
 
-/** Creates the Job that was due at `dueMs`, if nothing speaks against it. */
+/** Creates the Job that was due at `dueMs`, unless something forbids it. */
 function run(
   view: ObjectView,
   cronJob: Stored<'CronJob'>,
@@ -107,7 +107,7 @@ function run(
       'Not starting job because prior execution is running and concurrency policy is Forbid';
     return { ...nothing, notes: [note(cronJob, 'Normal', 'JobAlreadyActive', message)] };
   }
-  // Somebody took the name. A second Job for the moment would be worse than none.
+  // The name is taken. A second Job for the same scheduled time would be worse than none.
   const name = runName(cronJob, dueMs);
   if (view.get('Job', cronJob.metadata?.namespace ?? '', name) !== undefined) {
     return { ...nothing, doneMs: dueMs };

@@ -1,4 +1,4 @@
-// Makes the Job of a CronJob for one moment. Its name follows from the moment, so there is never a second one.
+// Builds a CronJob's Job for one scheduled time. Its name is derived from that time, so there is never a second one.
 
 import type { CronJob, Job } from 'kubernetes-types/batch/v1.d.ts';
 import { randomUuid } from '../../../../runtime/index.ts';

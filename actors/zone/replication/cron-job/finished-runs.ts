@@ -7,7 +7,7 @@ import { endOf } from '../job/job-status.ts';
 const startOf = ({ status, metadata }: Job): string =>
   `${status?.startTime ?? '9'} ${metadata?.name}`;
 
-/** Complete and failed ones are limited each for itself. */
+/** Complete and failed Jobs have separate limits. */
 export function surplusRuns<J extends Job>({ spec }: CronJob, runs: readonly J[]): readonly J[] {
   const limits = {
     Complete: spec?.successfulJobsHistoryLimit ?? Infinity,

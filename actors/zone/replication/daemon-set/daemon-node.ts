@@ -11,7 +11,7 @@ import type { NodeFit } from './node-fit.ts';
 export interface DaemonPlace {
   readonly node: string;
   readonly fit: NodeFit;
-  /** Its pods without those that have both ended and been deleted. The one that counts is first. */
+  /** The node's pods, except those that have both ended and been deleted. The pod that represents the node is first. */
   readonly pods: readonly DaemonState[];
 }
 
@@ -30,7 +30,7 @@ export interface DaemonState {
 export interface PlaceStep {
   readonly creates: boolean;
   readonly end: readonly DaemonState[];
-  /** When to look again, because a failed pod must rest. */
+  /** When to reconcile again, because a failed pod is in backoff. */
   readonly inMs?: number;
 }
 

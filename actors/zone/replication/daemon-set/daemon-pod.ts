@@ -20,7 +20,7 @@ const taint = (name: string, effect: string): Toleration => ({
   effect,
 });
 
-/** These pods belong to their node, so they stay there whatever is wrong with it. */
+/** DaemonSet pods belong to their node, so they stay there whatever is wrong with it. */
 const ALWAYS_TOLERATED = [
   taint('not-ready', 'NoExecute'),
   taint('unreachable', 'NoExecute'),
@@ -55,7 +55,7 @@ function boundTo(node: string, affinity: Affinity | undefined): Affinity {
   };
 }
 
-/** The node that the pod runs on, or was made for; undefined for a pod that somebody else has made for any node. */
+/** The node that the pod runs on, or was created for; undefined for a pod that was created elsewhere for any node. */
 export function targetNode({ spec }: Pod): string | undefined {
   if ((spec?.nodeName ?? '') !== '') return spec!.nodeName;
   const { nodeSelectorTerms = [] } =

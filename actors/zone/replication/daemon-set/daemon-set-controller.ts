@@ -67,7 +67,7 @@ function stateOf(set: DaemonSet, pod: Pod, hash: string, nowMs: number): DaemonS
 
 interface Places {
   readonly places: readonly DaemonPlace[];
-  /** Pods that wait for a node that is gone, or for any. */
+  /** Pods that wait for a node that is gone, or for any node. */
   readonly homeless: readonly Pod[];
 }
 
@@ -82,7 +82,7 @@ function placesOf(
   const tolerations = daemonTolerations(spec);
   const podsOf = new Map<string | undefined, Pod[]>();
   for (const pod of pods) {
-    // Only a finalizer keeps such a pod, which concerns nobody here.
+    // Only a finalizer keeps such a pod, so it is ignored here.
     if (isPodTerminal(pod) && isPodTerminating(pod)) continue;
     const node = targetNode(pod);
     const others = podsOf.get(node);

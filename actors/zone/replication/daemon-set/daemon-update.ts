@@ -58,7 +58,7 @@ function surge(pairs: readonly Pair[], { maxSurge }: UpdateLimits): UpdateStep {
     ...wanted.filter(({ old }) => !old!.isAvailable),
     ...wanted.filter(({ old }) => old!.isAvailable).slice(0, room),
   ];
-  // Where no new pod may come, an old one serves until as many are available as there should be.
+  // On a node that may not get a new pod, the old pod serves until enough pods are available.
   const available = pairs.filter(({ old, fresh }) => (old ?? fresh)?.isAvailable === true).length;
   const desired = pairs.filter(({ place }) => place.fit.shouldRun).length;
   const end = [

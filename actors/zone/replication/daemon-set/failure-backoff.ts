@@ -1,5 +1,5 @@
-// How long a failed pod of a DaemonSet stays before it is replaced. Otherwise a node that refuses it would be sent the
-// next one at once, for ever.
+// The backoff before a failed DaemonSet pod is replaced. Without it, a node that refuses the pod would be sent the next
+// one at once, forever.
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 
@@ -7,7 +7,7 @@ import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 const FAILED_BEFORE = 'skein.dev/failed-before';
 const FIRST_REST_MS = 1_000;
 const LONGEST_REST_MS = 15 * 60_000;
-/** A pod that has lived this long starts the count anew. */
+/** A pod that has lived this long resets the count. */
 const PROVEN_MS = 2 * LONGEST_REST_MS;
 
 const msOf = (time: string | undefined): number => Date.parse(time ?? '') || 0;

@@ -1,4 +1,5 @@
-// Which nodes a DaemonSet is for: by name, labels and taints. Room plays no part, since the scheduler waits for it.
+// Which nodes a DaemonSet targets: by name, labels and taints. Free capacity is ignored, since the scheduler waits for
+// it.
 
 import type { Node, PodSpec, Toleration } from 'kubernetes-types/core/v1.d.ts';
 import { matchesNodeSelector } from '../../../kinds/pod/node-affinity.ts';

@@ -1,4 +1,5 @@
-// The controller of definitions: gives them names that have become free, and empties those that are being deleted.
+// The CustomResourceDefinition controller: accepts names that have become free, and deletes the objects of definitions
+// that are being deleted.
 //
 //   deleted by a user --> its objects are deleted --> all are gone --> the finalizer, and with it the definition
 
@@ -53,7 +54,7 @@ function emptied(view: ObjectView, definition: Definition, kind: CustomKind, now
   return burstOf([...tell, ...due]);
 }
 
-/** Says which objects keep the definition, and what keeps them. */
+/** Sets the condition that says which objects block the definition's deletion, and what blocks them. */
 function withTerminating(
   definition: Definition,
   left: readonly KubernetesObject[],
@@ -89,13 +90,13 @@ function keysOf(
   view: ObjectView,
 ): readonly string[] {
   if (isCustom(kind)) {
-    // The last object of a definition that is being deleted may have gone, or has just got its marks.
+    // The last object of a definition that is being deleted may be gone, or may just have been marked for deletion.
     const definition = definitionHead(view, kind);
     return definition !== undefined && isEnding(definition) ? [kind] : [];
   }
   if (kind !== KIND) return [];
   const { group } = ((object ?? previous) as Definition).spec;
-  // A definition that ends leaves its names to others of its group.
+  // A deleted definition frees its names for the other definitions of its group.
   const near = definitionsOfGroup(view, group);
   return [...new Set([key.name, ...near.map(({ metadata }) => metadata?.name ?? '')])];
 }

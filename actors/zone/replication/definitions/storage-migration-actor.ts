@@ -15,7 +15,7 @@ import { forgetVersions, nextBatch, openMigration, toldMigration } from './stora
 
 const NAME = 'storage-migration';
 const KIND = 'StorageVersionMigration';
-/** After a refusal of the converter or the log. */
+/** The delay after the conversion webhook or the store has refused. */
 const AGAIN_MS = 5_000;
 
 interface MigrationArguments {
@@ -46,7 +46,7 @@ const writeAll = ({ objects, fence }: State, writes: readonly ObjectWrite[]) =>
         { type: 'duty', duty: NAME },
       );
 
-/** Whoever changed one of them meanwhile has written it in the new version. */
+/** If an object was changed meanwhile, that write already stored it in the new version. */
 async function migrate(state: State, { kind, objects }: Batch): Promise<Result<unknown>> {
   const converted = await state.convert(kind, objects);
   if (!converted.ok) return converted;

@@ -21,7 +21,7 @@ export interface Batch {
   readonly objects: readonly KubernetesObject[];
 }
 
-/** The first that nobody has finished, by name. */
+/** The first unfinished migration, by name. */
 export const openMigration = (view: ObjectView): Migration | undefined =>
   view.list('StorageVersionMigration').find((migration) => !isMigrated(migration));
 
@@ -33,7 +33,10 @@ const kindOf = (view: ObjectView, { spec }: Migration): ServedKind | undefined =
   return served && view.kinds().stored(served.id);
 };
 
-/** The next objects in an older version; none when all are migrated. A sentence when it cannot be done. */
+/**
+ * The next objects in an older version; none when all are migrated. Returns an error message if migration is
+ * impossible.
+ */
 export function nextBatch(view: ObjectView, migration: Migration): Batch | string {
   const kind = kindOf(view, migration);
   if (kind === undefined) return 'no such resource is served';
@@ -44,7 +47,7 @@ export function nextBatch(view: ObjectView, migration: Migration): Batch | strin
   return { kind, objects: old.slice(0, BATCH_LIMIT) };
 }
 
-/** A definition whose objects are all in its storage version names no other any more. */
+/** Once all objects are in the storage version, the definition lists no other stored version. */
 export function forgetVersions(view: ObjectView, kind: KindId): readonly ObjectWrite[] {
   const definition = isCustom(kind) ? view.get('CustomResourceDefinition', '', kind) : undefined;
   const storage = definition?.spec.versions.find((version) => version.storage)?.name;
@@ -55,7 +58,7 @@ export function forgetVersions(view: ObjectView, kind: KindId): readonly ObjectW
   return [{ type: 'update', kind: 'CustomResourceDefinition', object }];
 }
 
-/** The migration with how it is now. */
+/** The migration with its updated status. */
 export function toldMigration(
   migration: Migration,
   type: 'Running' | 'Succeeded' | 'Failed',

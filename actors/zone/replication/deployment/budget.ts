@@ -29,8 +29,9 @@ export function rolloutBudget(deployment: Deployment): Budget {
 }
 
 /**
- * The part of a zone that runs `here` of all pods. No more may be missing in all zones together than the whole allows.
- * Where that leaves a zone nothing to move, it waits for its turn, and then does without one pod.
+ * The share of the budget for a zone that runs `here` of all pods. All zones together may not have more unavailable
+ * pods than the whole budget allows. A zone whose share allows no progress waits for its turn, and may then have one
+ * pod unavailable.
  */
 export function partOfBudget(whole: Budget, here: number, isTurn: boolean): Budget {
   const part = whole.desired === 0 ? 0 : here / whole.desired;

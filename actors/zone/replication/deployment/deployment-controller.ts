@@ -37,9 +37,9 @@ const DEFAULT_HISTORY_LIMIT = 10;
 /** The state of a Deployment and its ReplicaSets. */
 interface Rollout {
   readonly deployment: Deployment;
-  /** Undefined where only this zone has it. */
+  /** This zone's part; undefined if only this zone has the Deployment. */
   readonly part: Part | undefined;
-  /** Of this zone. */
+  /** This zone's budget. */
   readonly budget: Budget;
   readonly current: ReplicaSet | undefined;
   /** Oldest first. */

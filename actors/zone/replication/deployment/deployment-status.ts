@@ -21,7 +21,7 @@ const DEFAULT_DEADLINE_SECONDS = 600;
 
 export interface StatusInput {
   readonly deployment: Deployment;
-  /** Of all zones. */
+  /** The budget of all zones together. */
   readonly budget: Budget;
   /** The set with the present template; undefined before it exists. */
   readonly current: ReplicaSet | undefined;
@@ -29,9 +29,9 @@ export interface StatusInput {
   readonly sets: readonly ReplicaSet[];
   /** Whether this plan creates the current set. */
   readonly isCreating: boolean;
-  /** What runs in other zones; undefined where only this one has it. */
+  /** The counts of other zones; undefined if only this zone has the Deployment. */
   readonly elsewhere: Counts | undefined;
-  /** Ready pods of this zone. Its sets count those of all zones. */
+  /** The ready pods of this zone. The status of its ReplicaSets counts those of all zones. */
   readonly ready: number;
   readonly nowMs: number;
 }

@@ -1,4 +1,4 @@
-// A Deployment that several zones run: how many pods this one has, and how all others do.
+// A Deployment that several zones share: how many pods this zone runs, and the counts of the other zones.
 
 import type { Deployment, ReplicaSet } from 'kubernetes-types/apps/v1.d.ts';
 import type { Store, StoreView } from '../../../../consensus/index.ts';
@@ -31,9 +31,11 @@ import { sizedFor } from './revisions.ts';
 export interface Part {
   /** How many pods run here. */
   readonly desired: number;
-  /** How many of them are no replacements that another zone still lacks. */
+  /** How many of these pods remain once other zones have their replacements. */
   readonly wanted: number;
-  /** The sum of what the other zones have told, without silent ones: others run their copies. */
+  /**
+   * The sum of the other zones' reported counts. Unreachable zones are left out, since their replicas have failed over.
+   */
   readonly elsewhere: Counts;
   /** Whether pods with a former template may run in another zone. */
   readonly hasOldElsewhere: boolean;
@@ -53,7 +55,7 @@ const decidedUntilNow = (sets: readonly ReplicaSet[]): number =>
     .filter(({ spec }) => (spec?.replicas ?? 1) > 0)
     .reduce((most, set) => Math.max(most, sizedFor(set) ?? set.spec?.replicas ?? 1), 0);
 
-/** `alone` where only this zone has it, and `undecided` while its home has not said who runs how many. */
+/** `alone` if only this zone has the Deployment, and `undecided` until its home zone has distributed the replicas. */
 export function partOf(
   view: ObjectView,
   records: Pick<StoreView, 'get'>,
@@ -63,7 +65,7 @@ export function partOf(
   const { namespace = '', name = '' } = deployment.metadata ?? {};
   const sharing = sharingOf(records, namespace);
   const at = storeKey({ kind: 'Deployment', namespace, name });
-  // A copy that is left over here ends soon, and does not grow to the whole before.
+  // A leftover mirrored Deployment is deleted soon, and must not scale up to the full size before that.
   if (sharing === undefined) return originOf(records, at) === undefined ? 'alone' : 'undecided';
   const shared = sharedName(namespace, name);
   const shares = sharesOf(records, shared);
@@ -78,7 +80,7 @@ export function partOf(
   );
   const desired = copiesHere(shares, self, absences, {
     here: decidedUntilNow(sets),
-    // What a zone is about to give up replaces nothing.
+    // Replicas that a zone is about to remove do not count as replacements.
     availableIn: (zone) => {
       const { available = 0, wanted = available } = told.get(zone) ?? {};
       return Math.min(available, wanted);
@@ -103,7 +105,7 @@ export function partOf(
   };
 }
 
-/** How many pods of a Deployment are available in zones that are heard, without this one. */
+/** How many pods of a Deployment are available in other reachable zones. */
 export function availableElsewhere(records: Pick<StoreView, 'get'>, key: string): number {
   const { namespace, name } = parseWorkKey(key);
   const sharing = sharingOf(records, namespace);
@@ -115,7 +117,7 @@ export function availableElsewhere(records: Pick<StoreView, 'get'>, key: string)
     .reduce((sum, available) => sum + available, 0);
 }
 
-/** Of a zone that has not told anything yet. */
+/** The counts of a zone that has not reported yet. */
 const NOTHING: Counts = { generation: 0, replicas: 0, updated: 0, ready: 0, available: 0 };
 const NO_ZONE: Counts = { ...NOTHING, generation: Infinity };
 
@@ -128,8 +130,8 @@ const plus = (one: Counts, other: Counts): Counts => ({
 });
 
 /**
- * The counts of all zones. Those up-to-date pods that only run until a zone has fully returned are left out, so that
- * whoever waits for the wanted number does not wait for their end.
+ * The counts of all zones. Up-to-date pods that run only until a zone has fully returned are left out, so that a client
+ * that waits for the desired number does not wait for them to end.
  */
 export function wholeOf(own: Counts, elsewhere: Counts, desired: number): Counts {
   const all = plus(own, elsewhere);
@@ -143,7 +145,7 @@ export function wholeOf(own: Counts, elsewhere: Counts, desired: number): Counts
   };
 }
 
-/** Reports the Deployments that a change of shares, counts, standings or the charter concerns. */
+/** Reports the Deployments affected by a change of replica distributions, counts, failover states or the charter. */
 export function watchShares(
   store: Pick<Store, 'view' | 'watch'>,
   view: ObjectView,
@@ -156,7 +158,7 @@ export function watchShares(
   const all = (): readonly string[] =>
     Object.keys(charterOf(store.view)?.namespaces ?? {}).flatMap((one) => keysIn(one));
   const keysOf = (key: string): readonly string[] => {
-    // A namespace that is shared no more is not in it.
+    // A namespace that is no longer shared is missing from the charter, so all keys are reported.
     if (key === charterKey) return keysIn();
     if (key.startsWith(countsPrefix(ownZone(store.view) ?? ''))) return [];
     const about = sharedNameOf(key);

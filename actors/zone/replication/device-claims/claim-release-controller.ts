@@ -1,5 +1,5 @@
-// Takes claims back from pods that have ended. A claim that nobody uses gives its devices back, and one that was made
-// for a pod goes with it.
+// Releases the ResourceClaims of pods that have ended. An unused claim's devices are deallocated, and a claim that was
+// created for a pod is deleted with it.
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
@@ -19,14 +19,14 @@ import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
 
 type Claim = Stored<'ResourceClaim'>;
 
-/** Consumers that are no pods are up to whoever entered them. */
+/** Consumers that are not pods are managed by whatever added them. */
 function isStillThere(view: ObjectView, claim: Claim, consumer: ClaimConsumer): boolean {
   if (consumer.resource !== 'pods' || (consumer.apiGroup ?? '') !== '') return true;
   const pod = view.get('Pod', claim.metadata?.namespace ?? '', consumer.name);
   return pod?.metadata?.uid === consumer.uid && !isPodDone(pod);
 }
 
-/** Whether it was made for a pod that will not need it any more. */
+/** Whether the claim was created for a pod that no longer needs it. */
 function isLeftOver(view: ObjectView, claim: Claim): boolean {
   const owner = controllerOf({ metadata: claim.metadata ?? {} });
   if (owner?.kind !== 'Pod') return false;

@@ -1,5 +1,5 @@
-// Makes the claims on devices that pods describe by a template, and reserves claims for pods that chose their node
-// themselves.
+// Creates the ResourceClaims that pods describe by a template, and reserves claims for pods that bypassed the
+// scheduler.
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { randomUuid } from '../../../../runtime/index.ts';
@@ -42,7 +42,7 @@ function existingClaim(
     .find(({ metadata }) => metadata?.annotations?.[POD_CLAIM_NAME] === entry.name);
 }
 
-/** A sentence when it cannot be made. */
+/** Returns an error message if the claim cannot be created. */
 function newClaim(
   view: ObjectView,
   pod: Stored<'Pod'>,
@@ -108,7 +108,7 @@ export function reconcilePodClaims(view: ObjectView, key: string, moment: Moment
   return { writes: [...writes, { type: 'update', kind: 'Pod', object }] };
 }
 
-/** The scheduler reserves claims when it binds a pod. Whoever binds otherwise leaves it to this controller. */
+/** The scheduler reserves claims when it binds a pod. For pods that are bound otherwise, this controller does. */
 function reservations(view: ObjectView, pod: Stored<'Pod'>): readonly ObjectWrite[] {
   const { namespace = '', name = '', uid = '' } = pod.metadata ?? {};
   if ((pod.spec?.nodeName ?? '') === '') return [];
@@ -147,7 +147,7 @@ export const podClaimController: Controller = {
     if (kind === 'ResourceClaim') {
       const claim = (object ?? previous) as ResourceClaim;
       const owner = controllerOf({ metadata: claim.metadata ?? {} });
-      // If it was deleted, the pod gets another one.
+      // If the claim was deleted, the pod gets a new one.
       if (owner?.kind === 'Pod') return [workKey(key.namespace, owner.name)];
       if (
         !isGiven(object as ResourceClaim | undefined) ||
@@ -155,7 +155,7 @@ export const podClaimController: Controller = {
       )
         return [];
     } else if (previous !== undefined) return [];
-    // Pods may wait for a template, and those that chose their node themselves for the devices of a claim.
+    // Pods may wait for a template, and pods that bypassed the scheduler may wait for a claim's devices.
     return view
       .list('Pod', key.namespace)
       .filter(({ spec }) => podClaims(spec).length > 0)

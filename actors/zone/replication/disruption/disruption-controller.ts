@@ -65,7 +65,7 @@ function disruptedPods(
   );
 }
 
-/** Reconciles one budget. Of a Deployment that zones share, the pods of all of them count. */
+/** Reconciles one budget. For a Deployment that zones share, the pods of all zones count. */
 export function reconcileDisruption(
   view: ObjectView,
   records: Pick<StoreView, 'get'>,

@@ -81,7 +81,9 @@ function reconcileApiEndpoints(
 
 const KEY = workKey(API_SERVICE.namespace, API_SERVICE.name);
 
-/** `isAlwaysThere`: also where no container needs it, for clients that expect it of every API. */
+/**
+ * `isAlwaysThere` maintains the Service even if no container needs it, for clients that expect it of every API server.
+ */
 export const apiEndpointsController = (
   records: Pick<StoreView, 'get'>,
   isNameKnown: IsNameKnown,

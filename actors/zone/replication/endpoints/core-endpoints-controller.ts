@@ -38,7 +38,7 @@ function endpointsFor(
   const { name = '', namespace = '', labels } = metadata ?? {};
   const slices = slicesOf(view, namespace, name);
   const [main] = spec?.ipFamilies ?? [];
-  // As in Kubernetes, these know one family only.
+  // As in Kubernetes, Endpoints cover one IP family only.
   const ofMain = slices.filter(({ addressType }) => addressType === main);
   const { subsets, isTruncated } = endpointsOf(ofMain.length === 0 ? slices : ofMain);
   const { [OVER_CAPACITY]: _, ...others } = old?.metadata?.annotations ?? {};

@@ -45,7 +45,10 @@ function portsOf(service: Service, pod: Pod): readonly EndpointPort[] {
   });
 }
 
-/** For whom the endpoint is, where the Service wants near ones: its machine and zone, or its zone. */
+/**
+ * The endpoint's topology hints, if the Service prefers nearby endpoints: its node and topology zone, or only its
+ * topology zone.
+ */
 function hintsOf(
   { spec }: Service,
   node: string | undefined,
@@ -62,7 +65,7 @@ function hintsOf(
   return { hints };
 }
 
-/** Those of the pod's addresses by which this Service reaches it: one of each family, or the only one that it has. */
+/** The pod's addresses that this Service uses: one of each family, or the only one that the pod has. */
 export function addressesFor({ spec }: Service, { status }: Pod): readonly string[] {
   const main = status?.podIP ?? '';
   const all = status?.podIPs?.map(({ ip = '' }) => ip) ?? [main];

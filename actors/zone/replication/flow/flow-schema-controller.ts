@@ -1,4 +1,4 @@
-// The controller that keeps the built-in FlowSchemas and priority levels, and says which schemas lack their level.
+// The controller that maintains the built-in FlowSchemas and priority levels, and marks schemas whose level is missing.
 
 import { randomUuid } from '../../../../runtime/index.ts';
 import { AUTO_UPDATE_SPEC } from '../../../kinds/flowcontrol/auto-update.ts';
@@ -37,7 +37,7 @@ function created<K extends FlowKind>(
   return prepared.object;
 }
 
-/** A built-in object has the spec of this program, unless a user said otherwise. */
+/** A built-in object is reset to the default spec, unless a user has opted out. */
 function healed<T extends Pick<KubernetesObject, 'metadata'> & { readonly spec?: object }>(
   found: T,
   wanted: T | undefined,

@@ -1,4 +1,4 @@
-// What the Events of a Job tell, in Kubernetes' words.
+// Builds the Events of a Job, in Kubernetes' wording.
 
 import type { Job, JobStatus } from 'kubernetes-types/batch/v1.d.ts';
 import type { Note } from '../../duties/controller.ts';

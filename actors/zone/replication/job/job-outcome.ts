@@ -55,7 +55,7 @@ function restartsTooOften({ spec }: Readonly<Job>, pods: readonly Pod[]): boolea
   return restarts > 0 && restarts >= (spec.backoffLimit ?? 0);
 }
 
-/** When its activeDeadlineSeconds are over. They begin anew each time the Job is resumed. */
+/** When the Job's activeDeadlineSeconds expire. They restart each time the Job is resumed. */
 export function deadlineAtMs({ spec, status }: Readonly<Job>, nowMs: number): number {
   const isResuming = isConditionTrue(status?.conditions, 'Suspended');
   const startedMs = isResuming ? nowMs : (parseTimestamp(status?.startTime) ?? nowMs);

@@ -42,7 +42,7 @@ export function withoutCounted<P extends Pod>(pods: readonly P[]): readonly P[] 
 export const waitsForEnds = ({ spec }: Readonly<Job>): boolean =>
   spec?.podReplacementPolicy === 'Failed' || spec?.podFailurePolicy !== undefined;
 
-/** Whether nothing of the pod runs any more. On a lost node, nobody could tell how it ended. */
+/** Whether nothing of the pod runs any more. On a lost node, how the pod ended is unknown. */
 const hasEnded = (pod: Readonly<Pod>): boolean => isPodTerminal(pod) || isOnlyKept(pod);
 
 /** Whether the pod is being deleted and may still run. */

@@ -22,7 +22,7 @@ function withJobCondition(
   now: string,
 ): readonly JobCondition[] {
   const old = findCondition(conditions, wanted.type);
-  // That something does not hold is only worth saying if it held before.
+  // A false condition is written only if the condition existed before.
   if (old === undefined && wanted.status === 'False') return conditions;
   if (old?.status === wanted.status && old.reason === wanted.reason) return conditions;
   const next = { ...wanted, lastProbeTime: now, lastTransitionTime: now };

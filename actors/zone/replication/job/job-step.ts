@@ -47,7 +47,7 @@ function wellPlaced(job: Readonly<Job>, active: readonly Pod[]): readonly Pod[] 
 function wantedPods({ spec }: Readonly<Job>, { succeeded }: Progress, active: number): number {
   const { completions, parallelism = 1 } = spec ?? {};
   if (completions !== undefined) return Math.max(0, Math.min(completions - succeeded, parallelism));
-  // After the first success, the others may end, and no new ones are created.
+  // After the first success, the other pods may finish, and no new ones are created.
   return succeeded > 0 ? active : parallelism;
 }
 

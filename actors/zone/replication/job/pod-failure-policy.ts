@@ -34,8 +34,8 @@ function causeOf(rule: PodFailurePolicyRule, pod: Readonly<Pod>): string | undef
 }
 
 /**
- * What the policy says of a failed pod. Without a matching rule, the failure counts, unless the pod made room as offered
- * or its node was lost.
+ * The policy's action for a failed pod. Without a matching rule, the failure counts, unless the pod yielded its
+ * capacity as it had offered to, or its node was lost.
  */
 export function rulingOn({ spec }: Readonly<Job>, pod: Readonly<Pod>): Ruling {
   for (const [at, rule] of (spec?.podFailurePolicy?.rules ?? []).entries()) {

@@ -72,7 +72,7 @@ function evictionNote(pod: Pod, node: string): Note {
   return { kind: 'Pod', about: pod, type: 'Normal', reason: 'TaintManagerEviction', message };
 }
 
-/** Reported once, because only a person can end this wait. */
+/** Reported once, because only an operator can end this wait. */
 function waitingNote(pod: Pod): readonly Note[] {
   const condition = findCondition(pod.status?.conditions, AWAITING_FENCE);
   if (condition?.reason !== FENCE_UNKNOWN) return [];
@@ -137,8 +137,8 @@ function askToEnd(node: Node, fates: readonly PodFate[], moment: Moment): Plan {
 }
 
 /**
- * Nobody on the node can end these pods. Those that are due are deleted at once if they have surely ended or may overlap
- * with their successors.
+ * No peer on the node can end these pods. Pods that are due are deleted at once if they have certainly ended or may
+ * overlap with their successors.
  */
 function planUnattended(
   name: string,
@@ -226,7 +226,7 @@ const nodeNames = (view: ObjectView): readonly string[] =>
 /** `store` has the allocation records, the leases and the policy. */
 export const evictionController = (store: Pick<Store, 'view' | 'watch'>): Controller => ({
   name: 'eviction',
-  // Of Nodes it writes when a taint was added.
+  // On Nodes it writes only the time at which a taint was added.
   writes: { Pod: ['update-status', 'delete'], Node: ['update'] },
   kinds: ['Node', 'Pod'],
   keysOf,

@@ -1,4 +1,5 @@
-// Decides whether a single writer on a lost node has surely ended, and the pod's condition while that is unknown.
+// Fencing: decides whether a single writer on a lost node has certainly ended, and the pod's condition while that is
+// unknown.
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { Compare, StoreView } from '../../../../consensus/index.ts';
@@ -15,8 +16,8 @@ import {
 } from '../../../kinds/pod/single-writer.ts';
 
 /**
- * `ended`: it does not run, or may overlap with its successor. `lease`: it ends with its node's lease, in seconds.
- * `unknown`: nothing surely ends it, unless a person says that the machine is off.
+ * `ended`: the pod does not run, or may overlap with its successor. `lease`: it ends with its node's lease, within
+ * seconds. `unknown`: nothing is certain to end it, unless an operator declares the machine powered off.
  */
 export type FenceCertainty = 'ended' | 'lease' | 'unknown';
 

@@ -53,7 +53,7 @@ function withReady(node: Node, next: NodeCondition, taints: Taint[], nowMs: numb
 
 const LOST = 'The zone has lost touch with the peer of this node.';
 const HELD = `${LOST} It has lost touch with many at once, so their pods are replaced slowly.`;
-/** Why the pods of a node stay whose peer was stopped. */
+/** The message that explains why the pods of a node stay after its peer was stopped. */
 export const AWAITED =
   'The peer of this node was stopped and said that it comes back: its pods stay for now.';
 
@@ -74,8 +74,8 @@ export const evictedSinceMs = (node: Node): number | undefined =>
   addedMs(unreachableTaint(node, 'NoExecute'));
 
 /**
- * The node after its peer was lost: Ready is unknown, nothing may come, and, if `evicts`, nothing may stay. Else `why` says
- * what its pods wait for.
+ * The node after its peer was lost: Ready is Unknown, it is tainted NoSchedule, and also NoExecute if `evicts`.
+ * Otherwise `why` says what its pods wait for.
  */
 export function lostNode(node: Node, nowMs: number, evicts: boolean, why = HELD): Node {
   const taint = { key: UNREACHABLE, effect: 'NoSchedule', timeAdded: timestamp(nowMs) };

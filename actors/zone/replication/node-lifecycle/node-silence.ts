@@ -1,4 +1,4 @@
-// What the leader records on a lost Node about its silence, and how long each of its pods waits. Pure.
+// How long a lost Node has been unreachable, as the leader records it, and how long each of its pods waits. Pure.
 //
 // The leader measures the silence on its monotonic clock, and only while it has a quorum. So neither a jump of a wall
 // clock nor an outage of the whole zone brings a deletion forward.
@@ -17,7 +17,7 @@ const SILENT_SECONDS = 'skein.dev/silent-seconds';
 export interface Silence {
   /** Undefined until the leader has probed the machine. */
   readonly kernelResponds: boolean | undefined;
-  /** The node has been silent for at least this long. It advances only when a pod's wait is over. */
+  /** The node has been unreachable for at least this long. The value advances only when a pod's wait is over. */
   readonly seconds: number;
 }
 
@@ -47,7 +47,7 @@ export function withoutSilence(node: Node): Node {
   return { ...node, metadata: { ...node.metadata, annotations } };
 }
 
-/** What happens to a pod of a silent node that has no toleration for it. */
+/** What happens to a pod on an unreachable node if the pod has no toleration for that. */
 export interface LossHandling {
   /**
    * What lets its replacement start. `supersede`: a condition, while the pod stays. `delete`: its deletion, because the

@@ -10,8 +10,8 @@ import { evictedSinceMs, isLost, judge, lostSinceMs } from './node-health.ts';
 const DOMAIN_LABEL = 'topology.kubernetes.io/zone';
 
 /**
- * `hold`: it is lost, but its pods stay until it is its turn, which is `evict`. `await`: the same for one that said that it
- * comes back, until its time is over.
+ * `hold`: the node is lost, but its pods stay until its turn for eviction, which is `evict`. `await`: the same for a
+ * node whose peer announced its return, until the announced time is over.
  */
 export type Verdict = 'lose' | 'hold' | 'await' | 'evict' | 'return';
 
@@ -19,7 +19,7 @@ export interface NodeCase {
   readonly node: Stored<'Node'>;
   /** Undefined while this leader is new and has not heard of the peer. */
   readonly status: MemberStatus | 'unknown' | undefined;
-  /** Its peer stopped, and said that it is back within so many milliseconds. */
+  /** The node's peer has stopped, and announced that it returns within this many milliseconds. */
   readonly returnsWithinMs?: number | undefined;
   /** The decision that is being written. */
   readonly onItsWay: Verdict | undefined;
@@ -71,13 +71,14 @@ function verdictOn(
   return isWaiting && isItsTurn ? 'evict' : undefined;
 }
 
-/** The time that a peer still has to come back, if it said that it does; undefined once it is over. */
+/** The time that a peer still has to return, if it announced that it would; undefined once that time is over. */
 function returnsInMs(
   { node, status, returnsWithinMs = 0 }: NodeCase,
   nowMs: number,
 ): number | undefined {
   if (status !== 'dead' || evictedSinceMs(node) !== undefined) return undefined;
-  // Since it was lost by the log, so that a new leader counts on. A clock that was set back gives no more time.
+  // Counts from the loss as recorded in the store, so that a new leader continues the count. A clock that was set back
+  // gives no more time.
   const leftMs = returnsWithinMs - Math.abs(nowMs - (lostSinceMs(node) ?? nowMs));
   return leftMs > 0 ? leftMs : undefined;
 }

@@ -1,4 +1,5 @@
-// Measures at the leader how long lost nodes have been silent and whether their kernels respond, and rate-limits deletions.
+// On the leader: measures how long lost nodes have been unreachable and whether their kernels respond, and rate-limits
+// deletions.
 //
 //   peer suspected --> kernel probed each second --> node lost: result written on the Node
 //   a pod's wait is over, and the rate limit allows it --> the silence written on the Node --> eviction controller deletes
@@ -19,7 +20,7 @@ import type { Silence } from './node-silence.ts';
 const PROBE_INTERVAL_MS = 1_000;
 /** For lost nodes on which no pod waits: the policy may change, or a pod may be bound to one by name. */
 const IDLE_INTERVAL_MS = 10_000;
-/** A kernel that has responded counts as silent after this many probes in a row have failed. */
+/** A kernel that has responded counts as unreachable after this many probes in a row have failed. */
 const FAILED_PROBES_LIMIT = 3;
 
 /** Resolves with whether the kernel of the member's machine responds. Never rejects. */
@@ -144,7 +145,7 @@ function checkNode(
   const { store, objects } = state.args;
   const nowMs = ctx.clock.monotonicMs();
   const stored = silenceOf(node);
-  // A new leader continues from the silence that its predecessor has recorded.
+  // A new leader continues from the duration that its predecessor recorded.
   if (isLost(node)) silent.lostAtMs ??= nowMs - stored.seconds * 1_000;
   const policy = evictionPolicy(store.view);
   const waits = objects.view

@@ -1,4 +1,4 @@
-// Probes whether the kernel of a silent peer's machine responds: an adapter over node:net.
+// Probes whether the kernel of an unreachable peer's machine responds: an adapter over node:net.
 //
 // A kernel completes or refuses a TCP handshake by itself, also for a peer that is paused, starved or dead.
 

@@ -29,7 +29,7 @@ export function evictionDueMs(pod: Pod, taints: readonly Taint[], nowMs: number)
 }
 
 /**
- * The Node with the time in its NoExecute taints, which people add without one. Undefined when none lacks it, or when
+ * The Node with `timeAdded` set on its NoExecute taints, which users add without it. Undefined if no taint lacks it, or
  * none of these pods needs it.
  */
 export function datedNode<N extends Node>(

@@ -1,4 +1,4 @@
-// The controller that tells in a policy's status what is probably wrong with its expressions.
+// The controller that writes warnings about an admission policy's expressions into its status.
 
 import { expressionWarnings } from '../../../admission/policies/type-checking.ts';
 import { NO_PLAN } from '../../duties/controller.ts';

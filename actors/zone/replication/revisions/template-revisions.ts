@@ -17,7 +17,7 @@ const DEFAULT_HISTORY_LIMIT = 10;
 /** It can be as long as the whole object, and says nothing about the revision. */
 const NOT_COPIED = 'kubectl.kubernetes.io/last-applied-configuration';
 
-/** Whose template it is. */
+/** The owner of the template. */
 export interface RevisionOwner {
   readonly kind: 'DaemonSet' | 'StatefulSet';
   readonly object: Stored<'DaemonSet'> | Stored<'StatefulSet'>;
@@ -33,7 +33,7 @@ interface RevisionData {
 export interface TemplateRevisions {
   /** The revision of the present template. */
   readonly update: ControllerRevision;
-  /** All that there were before, oldest first. */
+  /** All revisions that existed before, oldest first. */
   readonly known: readonly ControllerRevision[];
   /** Creates or renumbers the present revision, and deletes those beyond the history limit. */
   readonly writes: readonly ObjectWrite[];
@@ -88,7 +88,7 @@ function newRevision(
 }
 
 /**
- * Its own revisions, oldest first. A new owner takes over those that an earlier one of the same pods has left, so that
+ * The owner's revisions, oldest first. A new owner adopts those that an earlier owner of the same pods left, so that
  * these pods count as up to date.
  */
 function revisionsOf(

@@ -17,7 +17,10 @@ export interface MemberState {
   readonly isAvailable: boolean;
   /** Whether it has the set's present template. */
   readonly isUpdated: boolean;
-  /** Whether nothing is lost with it: it was never ready, or its template was replaced before the set was updated. */
+  /**
+   * Whether the pod can be deleted without loss: it was never ready, or its template was replaced before the set was
+   * updated.
+   */
   readonly isBroken: boolean;
   /** Whether it has been unready for so long that an update does not wait for it any more. */
   readonly isGivenUp: boolean;
@@ -73,7 +76,10 @@ export function nextStep(shape: SetShape, members: readonly MemberState[]): SetS
   return { create, end: [...end, ...outdated(shape, byOrdinal, new Set(end), false)] };
 }
 
-/** Pods with an old template that may be deleted now; available ones only while no other is waited for. */
+/**
+ * Pods with an old template that may be deleted now. Available ones qualify only while the update waits for no other
+ * pod.
+ */
 function outdated(
   { start, replicas, partition, maxUnavailable }: SetShape,
   members: ReadonlyMap<number, MemberState>,
@@ -87,7 +93,7 @@ function outdated(
     isLeaving(ordinal) || members.get(ordinal)?.isAvailable !== true;
   const ordinals = Array.from({ length: replicas }, (_, i) => start + replicas - 1 - i);
   let away = ordinals.filter(isAway).length;
-  // Pods that the update itself has taken away. An old pod may be unready only until they are back.
+  // Pods that the update itself has taken down. An old pod may be unready only until they are back.
   let changing = ordinals.filter(
     (ordinal) => isLeaving(ordinal) || (isAway(ordinal) && members.get(ordinal)!.isUpdated),
   ).length;

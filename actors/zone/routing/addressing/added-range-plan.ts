@@ -1,4 +1,4 @@
-// What becomes of a ServiceCIDR that somebody adds: Services get addresses there, until it is deleted. Pure.
+// Reconciles a ServiceCIDR that a user adds: Services get addresses from it until it is deleted. Pure.
 //
 //   made --------> its ranges are in the record, which all machines follow
 //   deleted -----> closed, until the last Service with an address there is gone --> out of the record, and away
@@ -20,13 +20,16 @@ import { addressKey } from '../../../objects/routing/service-addresses.ts';
 import { NO_PLAN } from '../../duties/controller.ts';
 import type { Moment, Plan } from '../../duties/controller.ts';
 
-/** As Kubernetes has it. */
+/** The same name as in Kubernetes. */
 const FINALIZER = 'networking.k8s.io/service-cidr-finalizer';
 const OWN = 'kubernetes';
-/** Services go without a word to this controller. */
+/** This controller is not notified when Services are deleted. */
 const LOOK_AGAIN_MS = 5_000;
 const LEVEL_LOOK_MS = 30_000;
-/** The shortest and the longest prefix: more addresses than anybody can use, and too few for one Service. */
+/**
+ * The shortest and longest prefix length. Beyond them a range has more addresses than can be used, or too few for one
+ * Service.
+ */
 const SIZES = { IPv4: [12, 29], IPv6: [108, 125] } as const;
 
 type Range = Stored<'ServiceCIDR'>;
@@ -36,7 +39,7 @@ const rangesOf = ({ spec }: Range): readonly string[] => spec?.cidrs ?? [];
 const has = (ranges: readonly string[], address: string): boolean =>
   ranges.some((range) => contains(range, `${address}/${address.includes(':') ? 128 : 32}`));
 
-/** Why Services cannot have addresses there, as a sentence that says what to do. */
+/** Why the range cannot be used for Services, as a message that says what to do. */
 function problemOf(one: Range, records: StoreView, view: ObjectView): string | undefined {
   const { services, pods, pool } = networkOf(records);
   const families = services.map(familyOf);
@@ -50,7 +53,7 @@ function problemOf(one: Range, records: StoreView, view: ObjectView): string | u
     }
     const met = pods.find((other) => doMeet(range, other));
     if (met !== undefined) return `${range} meets ${met}, where pods are: name another`;
-    // All machines take the range as their own, and would no longer reach this one.
+    // All machines would treat the range as a Service range, and could no longer reach a machine inside it.
     const isNew = addedRanges(records)[range] === undefined;
     const machine = isNew ? machineIn(view, range) : undefined;
     if (machine !== undefined) return `${range} has the address of ${machine}: name another`;
@@ -113,7 +116,7 @@ export function keepAddedRange(
   };
 }
 
-/** A peer of an older release would refuse the record, and lead nobody to the range. */
+/** A peer of an older release would refuse the record, and would not route the range. */
 function untilUpgraded(known: Range | undefined, nowMs: number): Plan {
   if (known === undefined) return NO_PLAN;
   const problem = 'some peers run an older release: upgrade them, then run skein upgrade finish';
@@ -137,7 +140,7 @@ function recordWrite(
   };
 }
 
-/** With what its owner is told, and kept from going before its Services. */
+/** The ServiceCIDR with its status, and with the finalizer that keeps it until its Services are gone. */
 function shown(
   known: Range,
   problem: string | undefined,

@@ -15,7 +15,7 @@ export const addressingDuties = (
   store: Pick<Store, 'view' | 'watch'>,
   objects: Objects,
   membership: Membership,
-  /** The ports of this peer, which stand for those of all. */
+  /** The ports of this peer, which are assumed to be those of all peers. */
   ownPorts: readonly number[] = [],
 ): readonly DutyDefinition[] =>
   [

@@ -1,4 +1,4 @@
-// Gives Services of type LoadBalancer their addresses, and says so in their status.
+// Assigns addresses to Services of type LoadBalancer, and writes them to their status.
 //
 //   no pool             the addresses of all ready machines, or of those with its pods for the policy Local
 //   a pool              one address of it for each family, which belongs to the Service until that is gone
@@ -46,12 +46,12 @@ import type { Controller, Note, Plan } from '../../duties/controller.ts';
 import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
 import { planConflictEvents, planPortOrder, reachableEntries } from './port-conflicts.ts';
 
-/** Clients use the first few in any case, and each change of a machine writes them all. */
+/** Clients use only the first few addresses anyway, and each change of a machine rewrites them all. */
 const MACHINES_LIMIT = 64;
 /** The work keys for the ports of all machines. Those of Services have a slash. */
 const [ORDER, CONFLICTS] = ['order', 'conflicts'];
 
-/** By which others reach a machine; none while it is not ready. */
+/** The addresses at which a machine is reachable; none while it is not ready. */
 function addressesOf(node: Readonly<Node>): readonly string[] {
   const { status } = node;
   const isReady = findCondition(status?.conditions, 'Ready')?.status === 'True';
@@ -62,7 +62,7 @@ function addressesOf(node: Readonly<Node>): readonly string[] {
   return outer.length > 0 ? outer : of('InternalIP');
 }
 
-/** The machines that serve it, always in the same order. */
+/** The machines that serve the Service, always in the same order. */
 function machinesFor(view: ObjectView, { metadata, spec }: Stored<'Service'>): readonly string[] {
   const { namespace = '', name = '' } = metadata ?? {};
   const withPods = new Set(
@@ -84,7 +84,7 @@ function machinesFor(view: ObjectView, { metadata, spec }: Stored<'Service'>): r
   return outer.length > 0 ? outer : all;
 }
 
-/** What one Service has of the pool, and what it gets. */
+/** The pool addresses that one Service has, and those that it gets. */
 interface Share {
   readonly notes: readonly Note[];
   readonly addresses: readonly string[];
@@ -176,7 +176,7 @@ function reconcile(
   const share = shareOf(asking, key, network.pool, heldOfPool(records), takenByMachines(view));
   const also = { compare: share.compare, success: share.success };
   if (service === undefined) return share.success.length === 0 ? NO_PLAN : { writes: [], also };
-  // Nobody else takes the addresses away from a Service that has become one of another type.
+  // No other controller removes the addresses from a Service whose type has changed.
   if (isBalanced && !isOurs) return { writes: [], also };
   const onMachines = isOurs && !hasPool;
   const entries = onMachines
@@ -229,7 +229,7 @@ export const loadBalancerController = (
   },
   watchRecords: (view, concerned) => {
     const changed = (): void => concerned(balanced(view).map(keyOf));
-    /** An address that is free again is for those that wait for one. */
+    /** A released address can go to the Services that wait for one. */
     const freed = (events: readonly WatchEvent[]): void => {
       if (!events.some(({ type }) => type === 'delete')) return;
       const waiting = balanced(view).filter(({ status }) => !status?.loadBalancer?.ingress?.length);
@@ -244,7 +244,7 @@ export const loadBalancerController = (
     ];
     return () => stops.forEach((stop) => stop());
   },
-  // Also those that have an address and are gone.
+  // Includes deleted Services that still hold an address.
   allKeys: (view) => [
     ORDER,
     CONFLICTS,

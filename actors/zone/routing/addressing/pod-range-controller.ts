@@ -1,4 +1,4 @@
-// Gives each node a range of addresses for its pods, and takes it back when the node is gone for good.
+// Allocates a pod CIDR to each node, and releases it when the node is permanently gone.
 //
 //   Node comes, with a container engine --> one free part of the zone's range: record and Node in one transaction
 //   Node deleted, its peer still a member --> kept, because its pods go on, and given again to the new Node
@@ -24,7 +24,7 @@ const NODES_LIMIT = 50;
 
 const KEY = 'nodes';
 
-/** What says whether a machine may come back. */
+/** Says whether a machine may come back. */
 export interface Membership {
   readonly isMember: (node: string) => boolean;
   /** The prefix of the records that this depends on. */
@@ -85,7 +85,7 @@ function reconcile(view: ObjectView, records: StoreView, isMember: Membership['i
     const write = whole.length === 0 ? undefined : withRanges(node, whole);
     if (write !== undefined) writes.push(write);
   }
-  // What is freed here is given in the next transaction, and no change of a Node would ask for that.
+  // A range that is released here is allocated in the next transaction, which no Node change would trigger.
   const isFreed = notes.length > 0 && success.some(({ type }) => type === 'delete');
   const isWhole = writes.length < NODES_LIMIT && !isFreed;
   return { writes, notes, also: { compare, success }, ...(isWhole ? {} : { requeueAfterMs: 1 }) };

@@ -1,4 +1,4 @@
-// Competes for each address of the pool that a Service has: one machine holds it, and another when that one fails.
+// Leader election for each allocated pool address: one machine holds the address, and another takes over when it fails.
 
 import type { Store } from '../../../../consensus/index.ts';
 import { prefixEnd } from '../../../../consensus/index.ts';
@@ -29,20 +29,20 @@ export interface PoolOptions {
 interface Refusal {
   readonly why: string;
   readonly atMs: number;
-  /** How long the address is left to others. */
+  /** How long the address is left to other machines. */
   readonly pauseMs: number;
 }
 
 interface PoolState extends PoolOptions {
   /** By address and Service. */
   readonly seats: Map<string, ActorRef<DutyMessage>>;
-  /** An earlier seat for the same address may still be stopping. */
+  /** Counts the duty actors, since an earlier one for the same address may still be stopping. */
   seated: number;
-  /** The last time that this machine could not take an address. */
+  /** The last failure of this machine to claim each address. */
   readonly refusals: Map<string, Refusal>;
-  /** Addresses that others shall have for a while. */
+  /** Addresses that are left to other machines for a while. */
   readonly unable: Set<string>;
-  /** Told when that has changed. */
+  /** Notified when that set has changed. */
   readonly listeners: Set<() => void>;
   readonly unsubscribe: () => void;
 }
@@ -52,15 +52,15 @@ export type PoolMessage =
   | { readonly type: 'unable'; readonly address: string; readonly why: string }
   | { readonly type: 'try-again'; readonly address: string };
 
-/** A machine that could not take an address leaves it to the others, who may not be able either: longer each time. */
+/** A machine that could not claim an address leaves it to the others, for longer each time. They may fail too. */
 const TRY_AGAIN_MS = 5_000;
 const TRY_AGAIN_LIMIT_MS = 60_000;
-/** After this time, a failure has nothing to do with the one before. */
+/** After this time, a failure is unrelated to the previous one. */
 const FORGET_MS = 600_000;
 
 const isCordoned = ({ spec }: Stored<'Node'>): boolean => spec?.unschedulable === true;
 
-/** A cordoned machine goes soon, so the others take over before. */
+/** A cordoned machine is about to go, so the others take over first. */
 function isWanted({ node, view }: PoolOptions): boolean {
   const nodes = view.list('Node');
   const own = nodes.find(({ metadata }) => metadata?.name === node);
@@ -79,7 +79,7 @@ function hasPods({ node, view }: PoolOptions, service: string): boolean {
   );
 }
 
-/** Calls when another machine may be better for an address of this Service. */
+/** Calls back when another machine may be better suited for an address of this Service. */
 const onChange = ({ view }: PoolOptions, service: string, changed: () => void): (() => void) =>
   view.watch(['Node', 'Service', 'EndpointSlice'], ({ kind, key, object, previous }) => {
     const { namespace, name } = parseWorkKey(service);

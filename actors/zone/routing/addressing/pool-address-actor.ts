@@ -7,23 +7,23 @@
 import type { Actor, Clock, Context, Result } from '../../../../runtime/index.ts';
 import type { AddressAnnouncer } from '../../../objects/routing/address-announcer.ts';
 
-/** How long a machine whose peer was killed still answers for it. Its rules lead to pods as before. */
+/** How long a machine whose peer was killed still answers for the address. Its rules keep routing to pods. */
 const HELD_SECONDS = 20;
 const KEEP_EVERY_MS = 6_000;
-/** The kernel still has it when another machine takes over. */
+/** Few enough failures that the kernel still has the address when another machine takes over. */
 const FAILURES_LIMIT = 3;
-/** After the end, so that clients are served until they know the next machine. */
+/** How long the address stays after the duty has ended, so that clients are served until they know the next machine. */
 const LEFT_SECONDS = 3;
-/** Neighbours may miss one, and switches forget. */
+/** Neighbours may miss an announcement, and switches forget. */
 const ANNOUNCED_AT_MS: readonly number[] = [0, 1_000, 4_000];
 const ANNOUNCE_EVERY_MS = 60_000;
 
 export interface PoolAddressOptions {
   readonly address: string;
   readonly announcer: AddressAnnouncer;
-  /** This machine cannot have it now, so another one shall. */
+  /** Called when this machine cannot hold the address now, so that another machine takes it. */
   readonly giveUp: (why: string) => void;
-  /** Whether this machine shall have it, and calls when that may be different. */
+  /** Whether this machine should hold the address, and a subscription to possible changes of that. */
   readonly mayServe: () => boolean;
   readonly onChange: (changed: () => void) => () => void;
 }
@@ -37,15 +37,15 @@ type PoolAddressMessage =
 interface PoolAddressState extends PoolAddressOptions {
   readonly unsubscribe: () => void;
   readonly clock: Clock;
-  /** When the kernel lets go of it, unless it is kept; undefined before it is held. */
+  /** When the kernel removes the address unless it is renewed; undefined before it is held. */
   readonly untilMs: number | undefined;
-  /** How often in a row it was not kept. */
+  /** The number of consecutive failed renewals. */
   readonly failures: number;
 }
 
 type PoolAddressContext = Context<PoolAddressMessage>;
 
-/** By then another machine has it. */
+/** By then another machine has the address. */
 const isLost = ({ clock, untilMs }: PoolAddressState): boolean =>
   untilMs !== undefined && clock.monotonicMs() >= untilMs;
 

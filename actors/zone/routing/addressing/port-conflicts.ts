@@ -1,4 +1,5 @@
-// What follows from the port table for the zone: the stored order, Events for claimants that wait, and Service status. Pure.
+// Port conflicts in the zone, derived from the port table: the stored order, Events for waiting claimants, and Service
+// status. Pure.
 
 import type { LoadBalancerIngress } from 'kubernetes-types/core/v1.d.ts';
 import { speaks } from '../../../../consensus/index.ts';

@@ -1,4 +1,5 @@
-// Shows the cluster addresses of Services as IPAddress objects, as in every cluster. They belong to Services without them.
+// Mirrors the cluster IPs of Services as IPAddress objects, as Kubernetes has them. The allocation does not depend on
+// these objects.
 
 import type { Service } from 'kubernetes-types/core/v1.d.ts';
 import { randomUuid } from '../../../../runtime/index.ts';
@@ -10,12 +11,12 @@ import type { ObjectView } from '../../../objects/objects.ts';
 import type { Controller, Moment, Plan } from '../../duties/controller.ts';
 import { NO_PLAN } from '../../duties/controller.ts';
 
-/** By these labels programs tell them from objects that people made. */
+/** These labels distinguish the controller's objects from those that users created. */
 const MANAGER_KEY = 'ipaddress.kubernetes.io/managed-by';
 const MANAGER = 'ipallocator.k8s.io';
 const FAMILY_KEY = 'ipaddress.kubernetes.io/ip-family';
 
-/** In the form that names of IPAddresses have, however people wrote them. `None` is none. */
+/** The Service's cluster IPs in the canonical form of IPAddress names. `None` is skipped. */
 const addressesOf = (service: Readonly<Service> | undefined): readonly string[] =>
   (service?.spec?.clusterIPs ?? []).flatMap((text) => canonicalAddress(text) ?? []);
 
@@ -26,12 +27,12 @@ function reconcile(view: ObjectView, address: string, { nowMs, random }: Moment)
   const [holder] = view.listLeadingTo('Service', { address });
   const isHeld = addressesOf(holder).includes(address);
   const shown = view.get('IPAddress', '', address);
-  // Somebody made it by hand.
+  // A user created the object by hand.
   if (shown !== undefined && !isOurs(shown)) return NO_PLAN;
   const { namespace = '', name = '' } = (isHeld ? holder?.metadata : undefined) ?? {};
   const parent = shown?.spec?.parentRef;
   if (parent?.namespace === namespace && parent.name === name) return NO_PLAN;
-  // What it was given to cannot change, so the next object follows when this one is gone.
+  // An IPAddress's parent cannot change, so the next object is created when this one is gone.
   if (shown !== undefined)
     return { writes: [{ type: 'delete', kind: 'IPAddress', object: shown }] };
   if (!isHeld) return NO_PLAN;

@@ -1,4 +1,4 @@
-// Creates the ServiceCIDR `kubernetes`, which shows the address range of Services, as in every cluster. Others are added.
+// Creates the ServiceCIDR `kubernetes`, which shows the zone's Service range as in Kubernetes. Users may add others.
 
 import type { StoreView } from '../../../../consensus/index.ts';
 import { randomUuid } from '../../../../runtime/index.ts';
@@ -12,7 +12,7 @@ import { prepareCreate } from '../../../kinds/write-preparation.ts';
 import { SERVICE_RANGE_DUTY } from '../../../objects/routing/added-ranges.ts';
 import { keepAddedRange } from './added-range-plan.ts';
 
-/** Its ranges are those that the zone was founded with. */
+/** Its ranges are those that the zone was created with. */
 const NAME = 'kubernetes';
 
 function keepOwnRange(view: ObjectView, { nowMs, random }: Moment, cidrs: readonly string[]): Plan {

@@ -1,4 +1,5 @@
-// The definition of ClusterNetworkPolicy, a kind that projects around Kubernetes share. Users may replace it.
+// The CustomResourceDefinition of ClusterNetworkPolicy, a kind that projects around Kubernetes share. Users may replace
+// it.
 
 import type {
   CustomResourceDefinition,
@@ -27,7 +28,7 @@ const fields = (
   ...(required.length > 0 && { required }),
 });
 
-/** Exactly one of the fields says what is meant. */
+/** Exactly one of the fields must be set. */
 const oneOf = (description: string, properties: Properties): WrittenSchema => ({
   ...fields(description, properties, []),
   minProperties: 1,
@@ -145,7 +146,7 @@ const rules = (
     ...validations,
   });
 
-/** A name means another number in each pod, and nothing elsewhere. */
+/** A named port has a different number in each pod, and no meaning outside pods. */
 const NAMES_FOR_PODS: WrittenSchema = {
   'x-kubernetes-validations': [
     {

@@ -1,4 +1,4 @@
-// Decides where a pod can be because of other pods, and where it likes to be, while a batch is decided.
+// Pod affinity, anti-affinity and topology spread: where a pod may run and where it prefers to, during one batch.
 //
 // A rule looks at places, not at nodes. Its crowds are counted once for a batch, and each placement adds to them.
 // Where a topology key has nearly as many places as there are nodes, as the host name has, its rules are asked for single
@@ -20,23 +20,23 @@ import { isMeant } from './terms.ts';
 import type { PodSet, Spread, StandingTerm, Term } from './terms.ts';
 
 export interface CompanyRules {
-  /** The topology keys that divide the nodes into places. */
+  /** The topology keys that divide the nodes into domains. */
   readonly dividedBy: string;
-  /** Equal for nodes that are the same place by these keys. */
+  /** Equal for nodes that are in the same topology domain by these keys. */
   readonly placeOf: (seat: Seat) => string;
-  /** Whether the pod can be nowhere at this place now. */
+  /** Whether the pod is currently refused by every node of this topology domain. */
   readonly refusesPlace: (seat: Seat) => boolean;
-  /** Whether single nodes of a place that is not refused may be. */
+  /** Whether individual nodes may be refused within a domain that is not. */
   readonly dependsOnNode: boolean;
   /** Why the pod cannot be on this node now, in Kubernetes' words; undefined when it can. */
   readonly refuses: (seat: Seat) => string | undefined;
-  /** Whether `likings` depends on the place at all. */
+  /** Whether `likings` depends on the topology domain at all. */
   readonly hasWishes: boolean;
-  /** How much the pod likes each of these places, from 0 to 1 for each kind of wish. */
+  /** How much the pod prefers each of these domains, from 0 to 1 for each kind of preference. */
   readonly likings: (seats: readonly Seat[]) => readonly number[];
 }
 
-/** What the pods of a batch mean to each other, and to those that run. */
+/** The affinity and spread rules among the pods of a batch, and between them and running pods. */
 export interface CompanyOfBatch {
   /** Equal for pods that the same rules apply to; '' for pods without any. */
   readonly likenessOf: (pending: PendingPod) => string;
@@ -44,7 +44,7 @@ export interface CompanyOfBatch {
   readonly rulesFor: (pending: PendingPod) => CompanyRules | undefined;
   /** Counts a placement. */
   readonly settle: (pending: PendingPod, seat: Seat) => void;
-  /** What `look` finds if these running pods were gone from there. */
+  /** The result of `look` if these running pods were gone from the node. */
   readonly without: <T>(gone: readonly Stored<'Pod'>[], seat: Seat, look: () => T) => T;
 }
 
@@ -54,7 +54,7 @@ const NEAR = "node(s) didn't match pod affinity rules";
 const APART = "node(s) didn't match pod anti-affinity rules";
 const SHUNNED = "node(s) didn't satisfy existing pods anti-affinity rules";
 
-/** A crowd that is counted further while the batch is decided. */
+/** Domain counts that are updated while the batch is decided. */
 interface OpenCrowd {
   readonly crowd: Crowd;
   readonly isAbout: (pending: PendingPod) => boolean;
@@ -96,7 +96,7 @@ export function companyOfBatch(
   const coming = new Map(
     pods.flatMap(({ company }) => company.standing.map((term) => [term.text, term])),
   );
-  /** The terms of others that are about this pod, with the pods that have them. */
+  /** The terms of other pods that match this pod, with the pods that have them. */
   const termsAbout = ({ pod }: PendingPod): ReadonlyMap<string, [StandingTerm, Counts]> => {
     const found = new Map<string, [StandingTerm, Counts]>();
     for (const { term, counts } of census.termsAbout(pod)) found.set(term.text, [term, counts]);
@@ -138,13 +138,13 @@ export function companyOfBatch(
 
 interface Rule {
   readonly refuses: (seat: Seat) => string | undefined;
-  /** Its answer is the same for nodes that are the same place by all of these. */
+  /** The rule's result is the same for nodes that share a domain in all of these topologies. */
   readonly places: readonly Places[];
 }
 
-/** Up to this number of places each of them is looked at, however few nodes there are. */
+/** Up to this number of domains, each domain is evaluated, however few nodes there are. */
 const FEW_PLACES = 64;
-/** With more nodes in a place than this, it is worth to look at it first. */
+/** With more nodes per domain than this, it pays to evaluate the domain first. */
 const LARGE_PLACE = 8;
 
 function rulesOf(
@@ -175,7 +175,7 @@ function rulesOf(
   const keys = [...new Set([...terms, ...others.map(([term]) => term)].map((t) => t.topologyKey))];
   const isDividing = (key: string): boolean => {
     const { count } = batch.placesBy(key);
-    // What a pod likes is weighed between all places.
+    // A pod's preferences are normalised across all domains.
     return hasWishes || count <= Math.max(FEW_PLACES, batch.seats.length / LARGE_PLACE);
   };
   const dividing = keys.filter(isDividing);
@@ -226,8 +226,8 @@ function scaled(values: readonly number[]): readonly number[] {
 }
 
 /**
- * As Kubernetes scores it: places with few pods are better, and more so where there are many places. A node without one
- * of the labels is the worst.
+ * As Kubernetes scores it: domains with few pods are better, and more so when there are many domains. A node without
+ * one of the labels is the worst.
  */
 function evenness(
   seats: readonly Seat[],
@@ -255,7 +255,7 @@ function opened(batch: Batch, crowd: Crowd, isAbout: OpenCrowd['isAbout']): Crow
   return crowd;
 }
 
-/** The pods in all of these sets, by the places of the term. */
+/** Counts the pods that are in all of these sets, by the term's topology domains. */
 function crowdOf(batch: Batch, sets: readonly PodSet[], { topologyKey }: Term): Crowd {
   const counts = batch.census.count(inAll(sets, true));
   const crowd = createCrowd({ ...batch, places: batch.placesBy(topologyKey), counts });
@@ -268,7 +268,7 @@ function crowdOfHolders(batch: Batch, { topologyKey, text }: StandingTerm, count
   return opened(batch, crowd, ({ company }) => company.standing.some((term) => term.text === text));
 }
 
-/** Only nodes count that have the labels of all these spreads and that the constraint's policies let in. */
+/** Counts only nodes that have the labels of all these constraints and that the constraint's policies include. */
 function crowdOfSpread(
   batch: Batch,
   { demand }: PendingPod,
@@ -311,7 +311,10 @@ function spreadRule(
   return { refuses, places: [crowd.places] };
 }
 
-/** Other pods must be there that all terms mean. The first of pods that mean each other can be anywhere. */
+/**
+ * Required pod affinity: the domain must have pods that match all terms. The first of several pods that match each
+ * other may go anywhere.
+ */
 function nearRule(batch: Batch, { company, pod }: PendingPod): Rule {
   const sets = company.near.map(({ pods }) => pods);
   const crowds = company.near.map((term) => crowdOf(batch, sets, term));

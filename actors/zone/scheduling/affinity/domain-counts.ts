@@ -1,10 +1,10 @@
-// Counts pods by place: all nodes with the same value of a topology key are one place.
+// Counts pods by topology domain: all nodes with the same value of a topology key.
 
 import type { Seat } from '../node-state.ts';
 import type { Counts } from './pod-counts.ts';
 
 export interface Places {
-  /** The place of each seat, from 0; -1 for nodes without the label. */
+  /** The domain index of each node, from 0; -1 for nodes without the label. */
   readonly of: Int32Array;
   readonly count: number;
 }
@@ -27,12 +27,12 @@ export function placesOf(seats: readonly Seat[], topologyKey: string): Places {
 
 export interface Crowd {
   readonly places: Places;
-  /** The number of pods near this seat; 0 for nodes without the label. */
+  /** The number of pods in this node's domain; 0 for nodes without the label. */
   readonly near: (seat: Seat) => number;
   readonly total: () => number;
-  /** The lowest number of all places that count; Infinity when there are none. */
+  /** The lowest count among the eligible domains; Infinity when there are none. */
   readonly least: () => number;
-  /** The number of places that count. */
+  /** The number of eligible domains. */
   readonly size: number;
   readonly add: (seat: Seat, pods: number) => void;
 }
@@ -41,7 +41,7 @@ export interface CrowdOptions {
   readonly places: Places;
   readonly seatOf: (node: string) => Seat | undefined;
   readonly counts: Counts;
-  /** The seats whose pods and places count; all without it. */
+  /** Selects the nodes whose pods and domains count. Default: all. */
   readonly counted?: (seat: Seat) => boolean;
   readonly seats: readonly Seat[];
 }

@@ -1,4 +1,4 @@
-// Counts the pods of each node that a question is about, and follows every change instead of counting again.
+// Counts the pods on each node that match a query, and updates the counts incrementally on every change.
 //
 // A question is counted once, when it is first asked. From then on, a changed pod finds the questions that concern it
 // by its labels and its owner. The terms of running pods are found by the labels of the pod that they are about.
@@ -20,16 +20,16 @@ type Pod = Stored<'Pod'>;
 export type Counts = ReadonlyMap<string, number>;
 
 export interface Question {
-  /** Equal for equal questions. */
+  /** Equal for equal queries. */
   readonly text: string;
   readonly isAbout: (pod: Pod, labelsOf: NamespaceLabels) => boolean;
-  /** Finds all pods that it may be about. */
+  /** Finds all pods that may match. */
   readonly candidates: (view: CensusView) => readonly Pod[];
-  /** Lists of marks, such as `app=web`. Each pod that it is about has one mark of each list. */
+  /** Lists of index marks, such as `app=web`. Each matching pod has one mark of each list. */
   readonly marks: readonly (readonly string[])[];
   /** Whether the labels of namespaces matter. */
   readonly readsNamespaces: boolean;
-  /** Whether a pod may wait for another answer. */
+  /** Whether a pending pod may be waiting for the result to change. */
   readonly isRule: boolean;
 }
 
@@ -43,15 +43,15 @@ export type CensusView = Pick<ObjectView, 'get' | 'list' | 'listOwnedBy' | 'list
 
 export interface Census {
   readonly count: (question: Question) => Counts;
-  /** The terms of running pods that are about this one. */
+  /** The terms of running pods that match this pod. */
   readonly termsAbout: (pod: Pod) => readonly HeldTerm[];
-  /** How firmly the running pod stands that gives way most easily; Infinity when none runs. */
+  /** The firmness of the running pod that is easiest to preempt; Infinity when no pod runs. */
   readonly lowestFirmness: () => number;
-  /** Call this for each changed pod and namespace. Returns whether it matters to anything that was asked. */
+  /** Call this for each changed pod and namespace. Returns whether the change matters to any query. */
   readonly follow: (change: ObjectChange) => boolean;
 }
 
-/** The most questions whose answers are kept; after that, the one that was not asked for longest is forgotten. */
+/** The maximum number of cached queries; beyond it, the least recently used one is evicted. */
 const QUESTIONS_LIMIT = 4_096;
 
 /** A superseded pod must not keep its own replacement out of its topology domain. */
@@ -59,7 +59,7 @@ const isPresent = (pod: Pod): boolean => isPodHolding(pod) && !isSuperseded(pod)
 
 const ownerMark = (uid: string): string => `owner ${uid}`;
 
-/** Pods of a controller that have not ended and do not end. */
+/** Pods of a controller that have not ended and are not terminating. */
 export const ownedBy = (uid: string): Question => ({
   text: ownerMark(uid),
   isAbout: (pod) => isPodActive(pod) && controllerOf(pod)?.uid === uid,
@@ -98,7 +98,7 @@ const marksOf = (selector: Selector | undefined): readonly (readonly string[])[]
     operator === 'in' ? [values.map((value) => `${key}=${value}`)] : [],
   );
 
-/** The mark of questions whose pods need no other one. */
+/** The mark of queries that require no particular mark of their pods. */
 const ANY = '';
 
 const marksIn = (labels: Labels = {}): readonly string[] => [
@@ -106,7 +106,7 @@ const marksIn = (labels: Labels = {}): readonly string[] => [
   ...Object.entries(labels).map(([key, value]) => `${key}=${value}`),
 ];
 
-/** Finds things by marks. Each is kept under the rarest of its lists of marks. */
+/** An index by marks. Each entry is filed under the rarest of its lists of marks. */
 function createFinder<T>() {
   const index = createTermIndex();
   const things = new Map<string, T>();
@@ -124,7 +124,7 @@ function createFinder<T>() {
       index.delete(text);
       things.delete(text);
     },
-    /** Makes it the last that `first` returns. */
+    /** Marks the entry as recently used, so that `first` returns it last. */
     renew: (text: string, thing: T): void => {
       things.delete(text);
       things.set(text, thing);
@@ -158,7 +158,7 @@ interface Held {
 
 const nodeOf = (pod: Pod): string => pod.spec?.nodeName ?? '';
 
-/** Whether they count as the same, like most versions of a pod, which differ in their status only. */
+/** Whether two versions of a pod count the same, as most do, since they differ only in their status. */
 const isAlike = (before: Pod, now: Pod): boolean =>
   nodeOf(before) === nodeOf(now) &&
   isPodActive(before) === isPodActive(now) &&
@@ -175,7 +175,7 @@ export function createCensus(view: CensusView): Census {
   const labelsOf: NamespaceLabels = (name) =>
     view.get('Namespace', '', name)?.metadata?.labels ?? {};
 
-  /** Counts the priority and the terms of a pod, or takes them away. */
+  /** Adds the priority and the terms of a pod to the counts, or subtracts them. */
   const hold = (pod: Pod, change: 1 | -1): void => {
     if (!isPresent(pod)) return;
     const firm = firmnessOf(pod);
@@ -191,7 +191,10 @@ export function createCensus(view: CensusView): Census {
   };
   for (const pod of view.list('Pod')) hold(pod, 1);
 
-  /** Adds the pod to the answers that it belongs to, or takes it away. Returns whether pods may wait for one. */
+  /**
+   * Adds the pod to the results of the queries that it matches, or subtracts it. Returns whether pods may be waiting
+   * for one of them.
+   */
   const tell = (pod: Pod, change: 1 | -1): boolean => {
     if (nodeOf(pod) === '') return false;
     const marks = [...marksIn(pod.metadata?.labels), ownerMark(controllerOf(pod)?.uid ?? '')];
@@ -211,7 +214,7 @@ export function createCensus(view: CensusView): Census {
     return wasMeant || isMeantNow;
   };
 
-  /** The answers that depend on the labels of namespaces are counted again when they are next asked for. */
+  /** Results that depend on namespace labels are recomputed when they are next queried. */
   const namespaceChanged = ({ object, previous }: ObjectChange): boolean => {
     if (JSON.stringify(object?.metadata?.labels) === JSON.stringify(previous?.metadata?.labels)) {
       return false;

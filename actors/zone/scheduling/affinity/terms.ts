@@ -1,26 +1,26 @@
-// What a pod says about other pods: near which it must or would like to be, from which apart, and how evenly spread.
+// Parses a pod's affinity, anti-affinity and topology spread terms.
 
 import type { Pod, PodAffinityTerm, TopologySpreadConstraint } from 'kubernetes-types/core/v1.d.ts';
 import { matchesLabels, selectorOf } from '../../../kinds/values/label-selectors.ts';
 import type { LabelRequirement, Labels, Selector } from '../../../kinds/values/label-selectors.ts';
 
-/** The pods that a term is about. */
+/** The pods that a term matches. */
 export interface PodSet {
   readonly namespaces: readonly string[];
   /** Selects more namespaces. */
   readonly namespaceSelector: Selector | undefined;
-  /** Undefined when no pod is meant. */
+  /** Undefined when the term matches no pod. */
   readonly selector: Selector | undefined;
 }
 
-/** All nodes with the same value of the topology key are one place. */
+/** All nodes with the same value of the topology key form one topology domain. */
 export interface Term {
   readonly pods: PodSet;
   readonly topologyKey: string;
 }
 
 export interface Wish extends Term {
-  /** Negative for pods that it would rather not be near. */
+  /** Negative for preferred anti-affinity. */
   readonly weight: number;
 }
 
@@ -35,11 +35,11 @@ export interface Spread extends Term {
   readonly honorsTaints: boolean;
 }
 
-/** What a pod demands of those that come after it. */
+/** A term of a running pod that constrains the pods scheduled after it. */
 export interface StandingTerm extends Term {
   /** Equal for equal terms. */
   readonly text: string;
-  /** Undefined when the pods may not share a place. */
+  /** Undefined for required anti-affinity: the pods may not share a domain. */
   readonly weight: number | undefined;
 }
 
@@ -49,11 +49,11 @@ export interface Company {
   readonly wishes: readonly Wish[];
   readonly spreads: readonly Spread[];
   readonly standing: readonly StandingTerm[];
-  /** Equal for pods that say the same. */
+  /** Equal for pods with the same terms. */
   readonly text: string;
 }
 
-/** Shared by the many pods that say nothing. */
+/** Shared by the many pods that have no terms. */
 export const NO_COMPANY: Company = {
   near: [],
   apart: [],
@@ -63,7 +63,7 @@ export const NO_COMPANY: Company = {
   text: '',
 };
 
-/** Pods that must run near others also attract these, with Kubernetes' weight. */
+/** A pod with required affinity also attracts the pods that it matches, with Kubernetes' weight. */
 const REQUIRED_WEIGHT = 1;
 
 export type NamespaceLabels = (namespace: string) => Labels;

@@ -1,5 +1,5 @@
-// How much of the zone the Jobs of a namespace hold: the part of the resource of which they hold most. It decides whose
-// turn it is. Pure.
+// The dominant resource share of a namespace's Jobs: the largest fraction of any resource of the zone that they hold.
+// It decides which namespace goes next. Pure.
 
 import { jobOf } from '../../../kinds/batch/batch-options.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
@@ -37,7 +37,7 @@ export const sumOf = (all: readonly Amounts[]): Amounts => {
   return sum;
 };
 
-/** From 0 to 1: the largest part that is held of any resource of the zone. */
+/** From 0 to 1: the largest fraction that is held of any resource of the zone. */
 export const shareOf = (held: Amounts, zone: Amounts): number =>
   Math.max(
     0,
@@ -48,7 +48,7 @@ export const shareOf = (held: Amounts, zone: Amounts): number =>
   );
 
 export interface Holdings {
-  /** Call this for each changed pod. Those of no Job cost one look. */
+  /** Call this for each changed pod. Pods without a Job cost only one check. */
   readonly follow: (change: Pick<ObjectChange<'Pod'>, 'object' | 'previous'>) => void;
   /** What the running pods of a namespace's Jobs hold. */
   readonly of: (namespace: string) => Amounts;

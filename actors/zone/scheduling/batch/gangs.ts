@@ -1,4 +1,5 @@
-// Jobs whose pods start together or not at all: how far such a Job is, and which of them gives way to which. Pure.
+// Gang scheduling, for Jobs whose pods start together or not at all: a gang's progress, and which gang yields to which.
+// Pure.
 //
 //   pods are made --> gathering --> whole: all are bound or none --> begun: those lost are replaced one by one
 //                                                                      | two that lack pods wait for each other
@@ -23,11 +24,11 @@ const uidOfJob = (pod: Pod): string => jobOf(pod)?.uid ?? '';
 interface Stand {
   /** Whether some of its pods have a node. */
   readonly hasBegun: boolean;
-  /** How many wait for one. Those with scheduling gates do not. */
+  /** How many of its pods wait for a node. Pods with scheduling gates do not count. */
   readonly waiting: number;
 }
 
-/** A view is of one moment, so each Job is looked at once for each view. */
+/** A view is a snapshot, so each Job is evaluated once per view. */
 const stands = new WeakMap<JobView, Map<string, Stand>>();
 
 function standOf(view: JobView, uid: string): Stand {
@@ -45,22 +46,22 @@ const countPods = (pods: readonly Stored<'Pod'>[]): Stand => ({
 
 export const hasBegun = (view: JobView, uid: string): boolean => standOf(view, uid).hasBegun;
 
-/** How many pods a gang still lacks before it can start; 0 when it is whole or has begun. */
+/** How many pods a gang still lacks before it can start; 0 when it is complete or has begun. */
 export function missingPods(view: JobView, uid: string): number {
   const { hasBegun, waiting } = standOf(view, uid);
   const job = view.job(uid);
   return hasBegun || job === undefined ? 0 : Math.max(0, podsAtOnce(job) - waiting);
 }
 
-/** When the Job was created, by which it keeps its turn though its pods are made anew. */
+/** When the Job was created. That time keeps its position in the queue even if its pods are recreated. */
 export function jobSinceMs(view: Pick<JobView, 'job'>, pod: Pod): number {
   const { metadata } = view.job(uidOfJob(pod)) ?? pod;
   return parseTimestamp(metadata?.creationTimestamp) ?? 0;
 }
 
 /**
- * The running pods that give way to a pod whose gang has begun and lacks it: those of later gangs that lack pods, too.
- * Otherwise each could wait for the other for ever.
+ * The running pods that yield to a pending pod of a gang that has begun: those of later gangs that also lack pods.
+ * Otherwise the gangs could deadlock.
  */
 export function rivalsOf(view: JobView, pending: Pod): ((pod: Pod) => boolean) | undefined {
   if (!isInGang(pending) || !hasBegun(view, uidOfJob(pending))) return undefined;
@@ -76,7 +77,7 @@ export function rivalsOf(view: JobView, pending: Pod): ((pod: Pod) => boolean) |
   };
 }
 
-/** These pods and all that run of their gangs, since a part of a gang is of no use. */
+/** These pods and all running pods of their gangs, since part of a gang is useless. */
 export function wholeGangs(view: JobView, pods: readonly Stored<'Pod'>[]): Stored<'Pod'>[] {
   const uids = new Set(pods.filter(isInGang).map(uidOfJob));
   if (uids.size === 0) return [...pods];

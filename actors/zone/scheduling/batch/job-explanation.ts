@@ -1,4 +1,4 @@
-// Explains to a person how far a Job is: what it waits for, and which Jobs are before it in the queue. Pure.
+// Explains a Job's progress to users: what it waits for, and which Jobs are ahead of it in the queue. Pure.
 
 import type { JobCondition } from 'kubernetes-types/batch/v1.d.ts';
 import { createSeededRandom } from '../../../../runtime/index.ts';
@@ -22,9 +22,9 @@ import type { WaitingJob } from './job-order.ts';
 
 type Pod = Stored<'Pod'>;
 
-/** The most Jobs before it that are named. */
+/** The maximum number of Jobs ahead of it to list. */
 const NAMES_LIMIT = 20;
-/** The most of them that the sentence names. */
+/** The maximum number of those Jobs to name in the summary. */
 const SPOKEN_LIMIT = 3;
 
 export interface JobQuestion {
@@ -109,7 +109,7 @@ function gangText(
   if (missing > 0) {
     return `All start together, once ${missing} more ${missing === 1 ? 'is' : 'are'} made.`;
   }
-  // Only their number counts, so chance has no part in it.
+  // Only the number of placements matters, so the random seed is irrelevant.
   const decisions = schedule(view, waiting.map(pendingPod), createSeededRandom(0));
   const fitting = decisions.filter(({ type }) => type === 'placed').length;
   return `All ${waiting.length} start together or none, and there is room for ${fitting}.`;
@@ -117,7 +117,7 @@ function gangText(
 
 const nominatedNode = ({ status }: Pod): string => status?.nominatedNodeName ?? '';
 
-/** Which room is kept, for this Job or from it. */
+/** Describes the capacity that is reserved for this Job, or withheld from it. */
 function keptTexts({ pods }: JobQuestion, waiting: readonly Pod[]): readonly string[] {
   const own = new Set(waiting.map(nominatedNode).filter((node) => node !== ''));
   const uid = jobOf(waiting[0]!)?.uid;
@@ -138,7 +138,7 @@ function keptTexts({ pods }: JobQuestion, waiting: readonly Pod[]): readonly str
   ];
 }
 
-/** Its turn among all Jobs that wait, as the scheduler sees it. */
+/** The Job's position among all waiting Jobs, as the scheduler sees it. */
 function placeOf({ view, pods, maySee }: JobQuestion, job: Stored<'Job'>): QueuePlace {
   const jobs = new Map<string, WaitingJob & { readonly name: string }>();
   for (const pod of pods) {

@@ -1,4 +1,4 @@
-// Whose turn it is in the queue for batch work: priority first, then the namespace whose Jobs hold least, then age. Pure.
+// The order of the batch queue: by priority, then the namespace whose Jobs hold the smallest share, then age. Pure.
 
 import type { Amounts } from './dominant-share.ts';
 import { plus, shareOf } from './dominant-share.ts';
@@ -17,8 +17,8 @@ const byAge = (a: WaitingJob, b: WaitingJob): number =>
   b.priority - a.priority || a.sinceMs - b.sinceMs || (a.uid < b.uid ? -1 : Number(a.uid > b.uid));
 
 /**
- * The first `limit` Jobs in the order of their turns. What a Job asks for counts as held by its namespace from its turn
- * on, so that namespaces take turns.
+ * The first `limit` Jobs in queue order. From a Job's turn on, its requests count as held by its namespace, so that
+ * namespaces take turns.
  */
 export function inTurn<J extends WaitingJob>(
   jobs: readonly J[],

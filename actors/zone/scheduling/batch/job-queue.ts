@@ -1,5 +1,5 @@
-// The queue for batch work: the Jobs whose pods wait for nodes. All that may fit are looked at together and in order, so
-// that none slips past another because it was tried at a better moment.
+// The batch queue: the Jobs whose pods wait for nodes. All Jobs that may fit are tried in one pass and in order, so
+// that none overtakes another because it was tried at a better moment.
 //
 //           add                      take
 //   (none) -----> to be looked at ----------> tried
@@ -12,12 +12,17 @@ import type { WaitingJob } from './job-order.ts';
 
 const FIRST_REST_MS = 50;
 const LAST_REST_MS = 10_000;
-/** After this time, the Jobs are looked at though nothing has changed, since some things depend on how long they wait. */
+/**
+ * After this time, the Jobs are tried even if nothing has changed, since some decisions depend on how long they have
+ * waited.
+ */
 const LONGEST_REST_MS = 60_000;
-/** In a long queue, this many Jobs are looked at in order, and as many others in turn, so that each is tried. */
+/**
+ * In a long queue, a pass tries this many Jobs in order, and as many others in rotation, so that every Job is tried.
+ */
 export const LOOK_LIMIT = 100;
 
-/** What a waiting pod tells of its Job. */
+/** The data about its Job that a waiting pod provides. */
 export interface JobOfPod extends Omit<WaitingJob, 'asked'> {
   readonly isGang: boolean;
 }
@@ -47,17 +52,17 @@ export interface JobQueue {
   /** Adds a new or changed pod. */
   readonly add: (key: string, job: JobOfPod, asked: Amounts) => void;
   readonly remove: (key: string) => void;
-  /** Looks at a Job again that was not whole. */
+  /** Requeues a gang that was incomplete. */
   readonly renew: (uid: string) => void;
   /** Call this when something changed that may help. */
   readonly stir: () => void;
-  /** When the next look is due; undefined when there is nothing to look at. */
+  /** When the next pass is due; undefined when there is nothing to try. */
   readonly dueMs: (nowMs: number) => number | undefined;
   /** The priority of the Job that is next; undefined when none is due. */
   readonly next: (nowMs: number, order: Order) => number | undefined;
-  /** The pods of the next gang, or of the next Jobs that are none, at most `limit`. */
+  /** The pods of the next gang, or of the next Jobs that are not gangs, at most `limit`. */
   readonly take: (limit: number) => Turn;
-  /** Tells how many of the pods that were taken have room or will have it soon, and which were refused. */
+  /** Reports how many of the taken pods were placed or will soon have capacity, and which were refused. */
   readonly settle: (nowMs: number, helped: number, refused: readonly string[]) => void;
   /** How many pods were not tried yet. */
   readonly eager: () => number;
@@ -68,11 +73,11 @@ export interface JobQueue {
 export function createJobQueue(): JobQueue {
   const jobs = new Map<string, Entry>();
   const jobOfKey = new Map<string, string>();
-  /** What is left of the present look, in order. */
+  /** The remainder of the current pass, in order. */
   let look: Entry[] = [];
   let changes = 0;
   let fresh = 0;
-  /** Whether a Job may fit that was tried before. */
+  /** Whether a Job that was tried before may fit now. */
   let isStirred = false;
   const rest = { fromMs: 0, untilMs: 0, inVain: 0, refused: 0, helped: 0 };
 
@@ -100,7 +105,7 @@ export function createJobQueue(): JobQueue {
     look = [...first, ...others.slice(0, LOOK_LIMIT)];
     isStirred = others.length > LOOK_LIMIT;
   };
-  /** Drops what has found its place or was tried since the look began. */
+  /** Skips Jobs that have been placed, or tried since the pass began. */
   const head = (): Entry | undefined => {
     while (look[0] !== undefined && !(jobs.get(look[0].uid) === look[0] && isOpen(look[0]))) {
       look.shift();
@@ -170,7 +175,7 @@ export function createJobQueue(): JobQueue {
     },
     settle: (nowMs, helped, refused) => {
       const uids = new Set(refused.map((key) => jobOfKey.get(key) ?? ''));
-      // Where one found no node, others of the same Job need not be tried before something changes.
+      // If one pod found no node, the Job's other pods need not be tried until something changes.
       for (const uid of uids) {
         const job = jobs.get(uid);
         if (job !== undefined) for (const key of job.fresh) setFresh(job, key, false);

@@ -1,6 +1,6 @@
-// Keeps room for a Job that small ones would slip past for ever. After a minute, nothing of the queue takes the room any
-// more that the Job needs, on nodes where Jobs are all that is in its way. At each priority, one Job at a time has such
-// room, and a Job that could not start there either has none, so nobody waits for it.
+// Reserves capacity for a Job that smaller Jobs would otherwise starve. After a minute, no queued Job may take the
+// capacity that it needs, on nodes where only Jobs are in its way. At each priority, one Job at a time has a
+// reservation. A Job that could not start even then gets none, so that it blocks no other Job.
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { isInGang, jobOf } from '../../../kinds/batch/batch-options.ts';
@@ -9,7 +9,7 @@ import { rankOf } from '../priority.ts';
 import { hasBegun } from './gangs.ts';
 import type { JobView } from './gangs.ts';
 
-/** How long others may pass a waiting Job. */
+/** How long other Jobs may overtake a waiting Job. */
 export const PASSING_LIMIT_MS = 60_000;
 
 export const hasWaitedLong = (pod: Pod, nowMs: number): boolean =>
@@ -20,15 +20,15 @@ export interface KeptRoom {
   readonly keep: (pod: Pod) => void;
 }
 
-/** All pods of a gang need room at the same time. Of another Job, one is enough for it to go on. */
+/** All pods of a gang need capacity at the same time. Any other Job makes progress with a single pod. */
 const keeperOf = (pod: Pod): string => (isInGang(pod) ? jobOf(pod)?.uid : pod.metadata?.uid) ?? '';
 
-/** `nominated` are the waiting pods that room is kept for already. */
+/** `nominated` lists the waiting pods that already have a reservation. */
 export function createKeptRoom(
   view: JobView & { readonly nowMs: number },
   nominated: readonly Pod[],
 ): KeptRoom {
-  /** Who keeps room, by rank. */
+  /** The holder of the reservation, by rank. */
   const keepers = new Map<number, string>();
   const keep = (pod: Pod): void => {
     if (jobOf(pod) !== undefined) keepers.set(rankOf(pod), keeperOf(pod));

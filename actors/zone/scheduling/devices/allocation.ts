@@ -143,7 +143,7 @@ function createSearch(wanted: readonly Wanted[], { isInUse }: Sources) {
 const concerns = (names: readonly string[] | undefined, { name, request }: Option): boolean =>
   names === undefined || names.length === 0 || names.includes(name) || names.includes(request);
 
-/** Whether the device may stand beside those that the claim has already. */
+/** Whether the device meets the claim's constraints together with the devices that the claim already has. */
 function keepsConstraints(pick: Chosen, before: readonly Chosen[]): boolean {
   const constraints = pick.claim.spec?.devices?.constraints ?? [];
   return constraints.every((constraint) => {
@@ -209,7 +209,7 @@ function resultsOf(
   );
 }
 
-/** The settings for the driver: those of the classes, then those of the claim, which count more. */
+/** The driver's configuration: that of the classes, then that of the claim, which takes precedence. */
 function settingsOf(claim: Claim, options: readonly Option[]): AllocatedConfiguration[] {
   const classes = new Set(options.map(({ deviceClass }) => deviceClass));
   const ofClasses = [...classes].flatMap((deviceClass) => {

@@ -14,7 +14,7 @@ import type { OfferedDevice, Pool } from './pools.ts';
 /** A reason why a claim cannot be fulfilled that no other device would change. */
 export class Unfulfillable extends Error {}
 
-/** Remembers answers for as long as a device is as it is. */
+/** Caches selector results for as long as a device is unchanged. */
 const answers = new WeakMap<Readonly<Device>, Map<string, boolean | Error>>();
 
 function answerFor(expression: string, { driver, device }: OfferedDevice): boolean {
@@ -40,7 +40,7 @@ function ask(expression: string, driver: string, device: Readonly<Device>): bool
   }
 }
 
-/** Throws Unfulfillable when a selector cannot be answered, such as for a missing attribute. */
+/** Throws Unfulfillable when a selector cannot be evaluated, such as for a missing attribute. */
 function isSelected(
   { selectors = [] }: Pick<DeviceWish, 'selectors'>,
   offered: OfferedDevice,
@@ -68,7 +68,7 @@ const isTolerated = ({ taints }: OfferedDevice, { tolerations = [] }: DeviceWish
     (taint) => taint.effect === 'None' || tolerations.some((one) => toleratesTaint(one, taint)),
   );
 
-/** Devices that share counters with others, or are ready only after the pod has its node, are not given yet. */
+/** Devices that share counters with others, or become ready only after the pod is bound, are not supported yet. */
 const isWhole = ({ consumesCounters = [], bindingConditions = [] }: Device): boolean =>
   consumesCounters.length === 0 && bindingConditions.length === 0;
 

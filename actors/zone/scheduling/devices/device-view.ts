@@ -38,7 +38,7 @@ export function deviceView(objects: Pick<ObjectView, 'get' | 'list' | 'revision'
   };
 }
 
-/** Whoever only looks after a device leaves it free for others. */
+/** A claim with admin access leaves the device free for others. */
 const devicesInUse = (objects: Pick<ObjectView, 'list'>): ReadonlySet<string> =>
   new Set(
     objects

@@ -14,9 +14,9 @@ export interface OfferedDevice {
   readonly driver: string;
   readonly pool: string;
   readonly device: Readonly<Device>;
-  /** Its own, and those of rules. */
+  /** The device's own taints, and those of DeviceTaintRules. */
   readonly taints: readonly DeviceTaint[];
-  /** What says on which nodes it can be used. */
+  /** The fields that determine on which nodes the device can be used. */
   readonly reach: Readonly<DeviceReach>;
 }
 
@@ -24,7 +24,7 @@ export interface Pool {
   /** DRIVER/POOL. */
   readonly name: string;
   readonly devices: readonly OfferedDevice[];
-  /** Why nothing of it can be given now. */
+  /** Why no device of the pool can be allocated now. */
   readonly problem: string | undefined;
 }
 
@@ -71,7 +71,7 @@ interface KnownPool {
   readonly problem: string | undefined;
 }
 
-/** Sorts the slices once, so that a node only looks at pools that may have something for it. */
+/** Sorts the slices once, so that a node checks only the pools that may have devices for it. */
 export function createPools(
   slices: readonly Slice[],
   rules: readonly Rule[] = [],

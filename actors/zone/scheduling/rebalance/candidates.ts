@@ -1,4 +1,4 @@
-// Reads what a look at the zone needs: its nodes, and the pods that may be moved now.
+// Reads the input of a rebalancing pass: the zone's nodes, and the pods that may be moved now.
 
 import type { Store } from '../../../../consensus/index.ts';
 import type { Mesh } from '../../../../mesh/index.ts';

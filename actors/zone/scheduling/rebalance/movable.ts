@@ -1,4 +1,5 @@
-// Which running pods may be moved at all: those that a controller replaces, that lose nothing, and whose owner is calm.
+// Which running pods rebalancing may move: those that a controller replaces, that lose no data, and whose owner is
+// stable.
 
 import type { KindName, KubernetesObject, Stored } from '../../../kinds/kinds.ts';
 import { controllerOf } from '../../../kinds/meta/meta.ts';
@@ -27,7 +28,7 @@ export interface Owner {
   readonly object: KubernetesObject;
 }
 
-/** The set that replaces the pod; undefined when nobody would, or not elsewhere. */
+/** The set that replaces the pod; undefined if nothing would replace it, or not on another node. */
 function setOf(view: ObjectView, pod: Pod) {
   const reference = controllerOf(pod);
   const kind = SETS.find((one) => one === reference?.kind);
@@ -37,7 +38,7 @@ function setOf(view: ObjectView, pod: Pod) {
     : { kind, object };
 }
 
-/** What a person knows as the owner of the pod: its Deployment, if it has one. */
+/** The owner of the pod as users know it: its Deployment, if it has one. */
 export function ownerOf(view: ObjectView, pod: Pod): Owner | undefined {
   const set = setOf(view, pod);
   const above = set && controllerOf(set.object);
@@ -59,7 +60,7 @@ export function isCalm(view: ObjectView, { kind, object }: Owner): boolean {
   if (!isWhole || (kind === 'Deployment' && status?.updatedReplicas !== wanted)) return false;
   const uid = metadata?.uid ?? '';
   const sets = kind === 'Deployment' ? view.listOwnedBy('ReplicaSet', uid) : [{ metadata }];
-  // A status is a moment old, so the pods have the last word.
+  // A status may be stale, so the pods themselves decide.
   const pods = sets.flatMap((set) => view.listOwnedBy('Pod', set.metadata?.uid ?? ''));
   return pods.length === wanted && pods.every(isPodActive);
 }

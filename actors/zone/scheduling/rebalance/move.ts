@@ -1,4 +1,5 @@
-// Decides whether a running pod would be clearly better off elsewhere, with the scheduler's own filters and points.
+// Decides whether a running pod would be clearly better off on another node, with the scheduler's own filters and
+// scores.
 //
 //   the zone without the pod --> points of its node and of all others --> the best one, if it wins by far
 //
@@ -18,21 +19,21 @@ export interface Move {
   readonly pod: Stored<'Pod'>;
   readonly from: string;
   readonly to: string;
-  /** A sentence without its end. */
+  /** The reason, as a sentence without a full stop. */
   readonly why: string;
 }
 
-/** A better place must win by so many points, which is a quarter of what an empty node has over a full one. */
+/** Another node must win by this many points, which is a quarter of an empty node's lead over a full one. */
 const LEAST_GAIN = 25;
 
-/** How busy a node is changes by the moment and moves with the pod, so it may only speak against a move. */
+/** A node's load fluctuates and moves with the pod, so it may only count against a move. */
 const worth = ({ wishes, spread, room }: Appraisal): number => wishes + spread + room;
 
 export function findMove(view: ClusterView, pending: PendingPod): Move | undefined {
   const from = pending.pod.spec?.nodeName ?? '';
   const appraisals = appraise(view, pending);
   const home = appraisals.find(({ seat }) => seat.node.traits.name === from);
-  // A node that takes no pods any more is a matter for `drain`, or for whoever tainted it.
+  // Pods on a node that accepts no more pods are left to `drain`, or to the user who tainted it.
   if (home === undefined || home.isForGood) return undefined;
   const open = appraisals.filter(({ reason }) => reason === undefined);
   const best = open.reduce<Appraisal | undefined>(
@@ -46,7 +47,7 @@ export function findMove(view: ClusterView, pending: PendingPod): Move | undefin
   return { pod: pending.pod, from, to: best.seat.node.traits.name, why: reasonFor(home, best) };
 }
 
-/** A node that has just come may go again as soon. */
+/** A node that has just joined may soon be gone again. */
 function isSettled({ node }: Seat, nowMs: number): boolean {
   const ready = findCondition(node.node.status?.conditions, 'Ready');
   const sinceMs = parseTimestamp(ready?.lastTransitionTime) ?? 0;
@@ -64,7 +65,7 @@ function reasonFor(home: Appraisal, best: Appraisal): string {
   return gains.reduce((top, one) => (one[0] > top[0] ? one : top))[1];
 }
 
-/** How much of the scarcer resource is promised. */
+/** Describes how much of the scarcer resource is allocated. */
 function fullness(home: Appraisal, best: Appraisal): string {
   const parts = ({ seat }: Appraisal) => {
     const { allocatable } = seat.node.traits;

@@ -1,4 +1,4 @@
-// What each node is worth to a running pod, in the scheduler's points, as if it were nowhere and had to be placed now.
+// Scores each node for a running pod, as if the pod were unbound and had to be scheduled now.
 
 import { createSeededRandom } from '../../../../runtime/index.ts';
 import type { ClusterView } from '../cluster-view.ts';
@@ -11,9 +11,9 @@ import type { Seat } from '../node-state.ts';
 import { useWithout } from './use.ts';
 
 export interface Appraisal extends Verdict {
-  /** Whether no pod that leaves could change the reason. */
+  /** Whether the reason for the refusal holds whichever pods leave the node. */
   readonly isForGood: boolean;
-  /** For what the pod asks itself, of nodes and of other pods. */
+  /** The score for the pod's own node and pod affinity preferences. */
   readonly wishes: number;
   /** For being apart from other pods of its controller. */
   readonly spread: number;

@@ -1,4 +1,4 @@
-// Plans moves one after another, each in the zone as the ones before it leave it, until nobody would gain any more.
+// Plans rebalancing moves one after another, each on the state that the earlier ones leave, until no pod would gain.
 
 import type { ClusterView } from '../cluster-view.ts';
 import type { Census, Counts } from '../affinity/pod-counts.ts';
@@ -9,7 +9,7 @@ import { useWith, useWithout } from './use.ts';
 
 export interface PlanLimits {
   readonly moves: number;
-  /** How many times a pod may be judged on a node. */
+  /** The maximum number of evaluations of a pod on a node. */
   readonly judgements: number;
 }
 
@@ -30,7 +30,7 @@ export function planMoves(
   let left = limits.judgements;
   for (let before = -1; before < moves.length;) {
     before = moves.length;
-    // Pods of one owner on one node are worth the same everywhere.
+    // Pods with the same owner and node get the same scores everywhere.
     const known = new Set<string>();
     for (const [at, pending] of places.entries()) {
       const kind = `${pending.pod.spec?.nodeName} ${pending.group} ${pending.likeness}`;

@@ -1,4 +1,5 @@
-// The duty that moves pods to better nodes while that is switched on: one, then the next when its successor is ready.
+// The rebalancing duty: while enabled, it moves pods to better nodes, one at a time, each after the previous pod's
+// replacement is ready.
 //
 //   look --a pod would gain--> evict it --written--> wait for its owner --calm--> look
 //     '--nobody would--> rest until something changes
@@ -30,11 +31,11 @@ import {
 } from './setting.ts';
 import type { PastMove } from './setting.ts';
 
-/** So often it looks for a move. */
+/** How often the duty looks for a move. */
 const LOOK_MS = 10_000;
-/** The next pod waits so long for the last one's successor. Something else is wrong there by then. */
+/** How long the next move waits for the previous pod's replacement. By then something else is wrong with it. */
 const PATIENCE_MS = 600_000;
-/** How many times a pod is judged on a node in one turn, which takes some ten milliseconds. */
+/** The number of evaluations of a pod on a node per turn, which take some tens of milliseconds. */
 const JUDGEMENTS = 10_000;
 
 export interface RebalanceParts {
@@ -53,10 +54,10 @@ type RebalanceMessage =
 
 interface RebalanceState extends RebalanceArguments {
   readonly isBusy: boolean;
-  /** The last revision that was looked at, and when it was new. */
+  /** The last revision that was evaluated, and when it was first seen. */
   readonly revision: number;
   readonly sinceMs: number;
-  /** Whether nobody would have gained at that revision, however long it lasts. */
+  /** Whether no pod would gain from a move at that revision, however much time passes. */
   readonly isAtRest: boolean;
   readonly stop: () => void;
 }
@@ -90,7 +91,7 @@ function look(state: RebalanceState, ctx: RebalanceContext): RebalanceState {
   const { moves, isWhole } = planMoves(view, shuffled(ctx.random, pods), limits);
   const [move] = moves;
   if (move === undefined) {
-    // Pods and nodes that are too young yet are no news when they are old enough.
+    // No event reports that pods and nodes which were too young have become old enough.
     const isOld = monotonicMs - next.sinceMs > SETTLED_SECONDS * 1_000;
     return { ...next, isAtRest: isWhole && isOld };
   }
@@ -104,7 +105,9 @@ function look(state: RebalanceState, ctx: RebalanceContext): RebalanceState {
   return { ...next, isBusy: true };
 }
 
-/** The same as through the API: the pod gets its time to end, and its budget is counted down in one write with that. */
+/**
+ * Evicts as the API does: the pod gets its grace period, and its disruption budget is decremented in the same write.
+ */
 function evict(
   { objects, store, fence }: RebalanceArguments,
   { pod, from, to, why }: Move,
@@ -156,7 +159,7 @@ function written(
   const { pod, from, to, why } = move;
   const told = { pod: pod.metadata?.name, from, to };
   if (outcome.ok) ctx.log.info('a pod leaves for a better node', { ...told, why });
-  // A lost race is nothing to tell: the next look decides again.
+  // A conflict is not reported: the next pass decides again.
   else if (outcome.error.code !== 'conflict') {
     ctx.log.warn('a pod was not moved', { ...told, why: outcome.error.message });
   }
@@ -176,7 +179,7 @@ const rebalanceActor: Actor<RebalanceMessage, RebalanceState, RebalanceArguments
   receive: (state, message, ctx) => {
     if (message.type === 'written') return written(state, message, ctx);
     if (isRebalanced(state.store.view)) return look(state, ctx);
-    // The duty ends with its work, and nobody takes it before it is switched on again.
+    // The duty ends with its work, and no peer takes it until rebalancing is enabled again.
     if (!state.isBusy) ctx.stop(ctx.self);
     return state;
   },

@@ -1,4 +1,4 @@
-// Whether pods may be moved to better nodes, and what was moved: two records in the log.
+// The two rebalancing records in the store: whether pods may be moved to better nodes, and the recent moves.
 //
 //   setting   there while an administrator wants it
 //   report    the last moves, written together with each eviction
@@ -7,7 +7,7 @@ import type { StoreView } from '../../../../consensus/index.ts';
 import type { RecordRule } from '../../../objects/store/proposed-writes.ts';
 
 export const REBALANCE_DUTY = 'rebalance';
-/** The resource of the API through which it is switched on and off. */
+/** The API resource through which rebalancing is switched on and off. */
 export const REBALANCES = 'rebalances';
 const PREFIX = '/skein/rebalance/';
 export const settingKey = `${PREFIX}setting`;

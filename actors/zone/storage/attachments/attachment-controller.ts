@@ -1,4 +1,4 @@
-// The controller that says which volumes of drivers shall be attached to which nodes. The attacher of the driver does it.
+// The controller that decides which CSI volumes are attached to which nodes. The driver's attacher does the attaching.
 //
 //   a pod has a node --> VolumeAttachment --> attached --> the node mounts the volume
 //   the last pod there has ended --> the node has unmounted it --> VolumeAttachment deleted --> detached
@@ -57,7 +57,7 @@ const hasDriver = (view: ObjectView, { spec }: StorageVolume, node: string): boo
   view.get('CSINode', '', node)?.spec?.drivers.some(({ name }) => name === spec?.csi?.driver) ===
   true;
 
-/** The same object if nothing was said. */
+/** The same object if no machine was declared off. */
 function withoutMachinesOff(view: ObjectView, volume: StorageVolume): StorageVolume {
   const holders = holdersOf(volume);
   const left = holders.filter((node) => !isSaidOff(view, volume, node));
@@ -74,7 +74,7 @@ function reconcileAttachments(view: ObjectView, name: string, moment: Moment): P
   const known = view.list('VolumeAttachment').filter((one) => volumeNameOf(one) === name);
   const own = known.filter((one) => !isEnding(one) && isAttachmentName(one.metadata?.name ?? ''));
   if (volume === undefined || !needsAttachment(view, volume)) {
-    // Nobody can mount it any more.
+    // No node can mount the volume any more.
     return { writes: [...freed, ...own.map(deletion)] };
   }
   const users = usersOf(view, volume);
@@ -86,7 +86,7 @@ function reconcileAttachments(view: ObjectView, name: string, moment: Moment): P
   const missing = [...wanted].filter((node) => !attached.has(node)).sort();
   const writes: ObjectWrite[] = [...freed, ...over.map(deletion)];
   const notes: Note[] = [];
-  // One that is being detached is still there.
+  // An attachment that is being detached still counts.
   let isTaken = !isForManyNodes(volume) && attached.size > 0;
   for (const node of missing) {
     if (isTaken) {
@@ -133,7 +133,7 @@ const waits = (about: Stored<'Pod'>, message: string): Note => ({
   message,
 });
 
-/** Attachers find there what a driver calls the node, so it stays until all is detached. */
+/** Attachers look up the driver's name for the node in the CSINode, so it stays until everything is detached. */
 function reconcileNode(view: ObjectView, name: string): Plan {
   const object = view.get('CSINode', '', name);
   const isNeeded =
@@ -178,7 +178,7 @@ function keysOf(
       return [volumeKey(volumeNameOf(one)), nodeKey(one.spec?.nodeName)];
     }
     case 'Node':
-      // Whether it is ready, and what people say of it, decides about its attachments.
+      // A node's readiness, and whether it is declared off, determine its attachments.
       return [
         nodeKey(key.name),
         ...view

@@ -1,4 +1,4 @@
-// Finds the data that a new replicated volume begins with: that of another claim, or of a snapshot. Pure.
+// Finds the data source of a new replicated volume: another claim, or a snapshot. Pure.
 
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
@@ -10,16 +10,16 @@ import { storageBytes } from '../../../objects/storage/volume-claims.ts';
 import { getContent, getSnapshot } from '../snapshots/snapshot-kinds.ts';
 
 export interface FirstData {
-  /** The replicated volume that has it. */
+  /** The replicated volume that has the data. */
   readonly volume: string;
   readonly sizeBytes: number;
-  /** The machines that can make a copy of it at one moment. */
+  /** The machines that can make a point-in-time clone of the volume. */
   readonly nodes: readonly string[];
 }
 
 type View = Pick<ObjectView, 'get' | 'list'>;
 
-/** Undefined for a claim that begins empty; a sentence says why there is no such data. */
+/** Undefined for a claim that starts empty. Returns an error message if the source does not exist. */
 export function firstData(
   view: View,
   records: StoreView,
@@ -57,7 +57,7 @@ function volumeOfSnapshot(view: View, namespace: string, name: string): string |
   return status?.readyToUse === true ? content?.status?.snapshotHandle : undefined;
 }
 
-/** A sentence says why it cannot be copied. */
+/** Returns an error message if the volume cannot be cloned. */
 export function dataOf(view: View, records: StoreView, volume: string): FirstData | string {
   const { copies } = readCopies(records, volume) ?? {};
   if (copies === undefined) return `there is no volume ${volume} of the class replicated`;
@@ -70,6 +70,6 @@ export function dataOf(view: View, records: StoreView, volume: string): FirstDat
   return `that needs a data directory on XFS or Btrfs, and there is none on ${copies.current.join(' or ')}. Copy the files by a pod that uses both claims`;
 }
 
-/** Whether another volume begins with the data of this one, and does not have it yet. */
+/** Whether another volume is cloned from this one, and does not have the data yet. */
 export const isBeingCopied = (records: StoreView, volume: string): boolean =>
   [...allCopies(records).values()].some(({ copies }) => copies.source === volume);

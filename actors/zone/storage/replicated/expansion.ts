@@ -1,4 +1,4 @@
-// Lets a replicated volume grow when its claim asks for more, and tells the claim how far it is. Pure.
+// Expands a replicated volume when its claim requests more, and reports the progress in the claim. Pure.
 //
 //   claim asks for more --> the log says so --> both machines enlarge their copy --> the file system grows --> claim has it
 
@@ -44,7 +44,7 @@ export function grow(
     if (refusal !== undefined) return { ...same, notes: [note(claim, 'Warning', refusal)] };
     return {
       copies: { ...copies, growsTo: wantedBytes },
-      // The room is taken from now on.
+      // The space counts as allocated from now on.
       volume: withCapacity(volume, claim.spec?.resources?.requests?.['storage'] ?? '0'),
       claim: resizing(claim, GROWING, nowMs),
       notes: [],
@@ -84,7 +84,7 @@ const withCapacity = (volume: StorageVolume, storage: string): StorageVolume => 
   spec: { ...volume.spec, capacity: { ...volume.spec?.capacity, storage } },
 });
 
-/** The room that the zone counts may be taken by others: images, logs, or whatever else is on the disk. */
+/** Space that the zone counts as free may be used by images, logs, or anything else on the disk. */
 function progress(
   claim: Claim,
   { full }: VolumeCopies,

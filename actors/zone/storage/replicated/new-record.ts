@@ -1,4 +1,4 @@
-// The record in the log with which a replicated volume begins. Pure.
+// Builds the initial store record of a replicated volume. Pure.
 
 import { prefixEnd } from '../../../../consensus/index.ts';
 import type { StoreView } from '../../../../consensus/index.ts';
@@ -21,12 +21,12 @@ export const copyId = (random: Random): string => randomHex(random, 4);
 export interface NewVolume {
   readonly name: string;
   readonly sizeBytes: number;
-  /** With data, the first one has that. */
+  /** If there is a data source, the first node has it. */
   readonly nodes: readonly [string, string];
   readonly data: FirstData | undefined;
 }
 
-/** What must be written with the volume; or why there can be no other one. */
+/** The operations to write with the volume, or why no further volume can be created. */
 export function newRecord(
   view: Pick<ObjectView, 'revision'>,
   records: StoreView,
@@ -53,7 +53,7 @@ export function newRecord(
   return {
     compare: [
       { target: 'create', key, is: '=', to: 0 },
-      // Another volume that is made at this moment may have the same number.
+      // Another volume that is created concurrently may have the same number.
       {
         target: 'create',
         key: COPIES_PREFIX,

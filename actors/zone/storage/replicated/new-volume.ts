@@ -1,4 +1,4 @@
-// Decides on the volume for a claim of the class `replicated`: two machines, one of them that of the first pod. Pure.
+// Provisions the volume for a claim of the class `replicated`: on two machines, one of which runs the first pod. Pure.
 
 import type { PersistentVolume } from 'kubernetes-types/core/v1.d.ts';
 import type { StoreView } from '../../../../consensus/index.ts';
@@ -34,7 +34,7 @@ import { newRecord } from './new-record.ts';
 
 type Claim = Stored<'PersistentVolumeClaim'>;
 
-/** Machines and disks change without a word to this claim. */
+/** Changes of machines and disks do not trigger this claim's reconciliation. */
 const LOOK_AGAIN_MS = 60_000;
 
 /** Whether the claim waits for a replicated volume. */
@@ -89,7 +89,7 @@ export function provide(
   };
 }
 
-/** The machine of the first pod, and another one. With data to begin with, the first of them has it already. */
+/** The machine of the first pod, and another one. If there is a data source, the first machine already has it. */
 function placesFor(
   view: ObjectView,
   records: StoreView,

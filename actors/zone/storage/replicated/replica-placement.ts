@@ -1,4 +1,4 @@
-// Chooses the machines for the copies of a replicated volume, and says what stands in the way of others. Pure.
+// Chooses the machines for the replicas of a replicated volume, and says why other machines do not qualify. Pure.
 
 import type { StoreView } from '../../../../consensus/index.ts';
 import { isNodeSchedulable } from '../../../kinds/core/node-status.ts';
@@ -14,15 +14,15 @@ const FAILURE_DOMAIN = 'topology.kubernetes.io/zone';
 const TOLD_LIMIT = 5;
 
 export interface CopyPlaces {
-  /** Those that can have a copy, the best first. */
+  /** The nodes that can host a replica, the best first. */
   readonly nodes: readonly string[];
-  /** Why others cannot; empty when there are no others. */
+  /** Why the other nodes cannot; empty when there are no others. */
   readonly others: string;
 }
 
 /**
- * What is left for copies on a node. Snapshots take room without an object that says so: their first copy shares that of
- * its volume, and the second has room of its own.
+ * The space left for replicas on a node. Snapshots use space without an object that shows it: a snapshot's first
+ * replica shares the space of its volume, and the second needs its own.
  */
 export function freeStorage(
   view: Pick<ObjectView, 'get' | 'list'>,
@@ -37,7 +37,7 @@ export function freeStorage(
   return (node) => (localCapacityBytes(node) ?? 0) - (promised.get(node.metadata?.name ?? '') ?? 0);
 }
 
-/** `besides` has the first copy already, or gets it. */
+/** `besides` already has the first replica, or is about to get it. */
 export function copyPlaces(
   view: Pick<ObjectView, 'get' | 'list'>,
   records: StoreView,
@@ -67,7 +67,7 @@ export function copyPlaces(
   };
 }
 
-/** Why a node can have no new copy; undefined when it can. */
+/** Why a node cannot host a new replica; undefined when it can. */
 export function obstacle(node: Stored<'Node'>, hasRoom: boolean): string | undefined {
   if (!isNodeSchedulable(node)) return 'it is not ready, or cordoned';
   if (copiesAddress(node) === undefined) {

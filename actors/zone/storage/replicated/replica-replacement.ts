@@ -1,4 +1,4 @@
-// Gives a volume or a snapshot a third machine after a loss that lasts. Pure.
+// Replaces a replica of a volume or snapshot on a third machine when its machine stays lost. Pure.
 
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { Random } from '../../../../runtime/index.ts';
@@ -16,13 +16,13 @@ import type { Moment, Plan } from '../../duties/controller.ts';
 import { copyPlaces } from './replica-placement.ts';
 import { copyId } from './new-record.ts';
 
-/** Most machines are back within this time, and need only what is new. */
+/** Most machines return within this time, and then need only an incremental resync. */
 const LOSS_MS = 10 * 60_000;
-/** Without data, nothing is lost by another choice. */
+/** Without data, nothing is lost by choosing another machine. */
 const EMPTY_LOSS_MS = 30_000;
 const LOOK_AGAIN_MS = 60_000;
 
-/** The same copies if none is given up now. Then `requeueAfterMs` says when that may be, if one is lost. */
+/** Returns the same replicas if none is given up now. If one is lost, `requeueAfterMs` then says when it may be. */
 export function replaceLost(
   view: ObjectView,
   records: StoreView,
@@ -45,7 +45,9 @@ export const recording = (name: string, read: ReadCopies, copies: VolumeCopies):
         success: [{ type: 'put', key: copiesKey(name), value: encodeCopies(copies) }],
       };
 
-/** A copy whose machine is away while the other one is current, and in how many ms it is given up. */
+/**
+ * A replica whose machine is unreachable while the other replica is current, and the milliseconds until it is given up.
+ */
 function lostCopy(
   view: ObjectView,
   { copies, current, isFormatted }: VolumeCopies,
@@ -64,7 +66,7 @@ function lostCopy(
   return lost.length === 1 && isKept ? one : undefined;
 }
 
-/** Undefined when no other machine can have a copy. */
+/** Undefined when no other machine can host a replica. */
 function elsewhere(
   view: ObjectView,
   records: StoreView,
@@ -72,7 +74,7 @@ function elsewhere(
   lost: string,
   random: Random,
 ): VolumeCopies | undefined {
-  // The new copy has the size that all have.
+  // The new replica has the size that all replicas have.
   const { writer, grown: _grown, full: _full, ...rest } = before;
   const kept = before.copies.find(({ node }) => node !== lost)!;
   const place = copyPlaces(view, records, before.sizeBytes, kept.node).nodes.find(

@@ -1,4 +1,4 @@
-// The controller that gives claims of the class `replicated` their volumes, and volumes two machines.
+// The controller that provisions volumes for claims of the class `replicated`, and keeps each volume on two machines.
 
 import type { Store } from '../../../../consensus/index.ts';
 import { prefixEnd } from '../../../../consensus/index.ts';
@@ -22,7 +22,10 @@ import { keepSnapshot } from './snapshots.ts';
 import { keepVolume } from './volume-maintenance.ts';
 import { isOpenClaim, provide } from './new-volume.ts';
 
-/** Claims have a namespace, and volumes none. Contents of snapshots have neither, and this mark, which no name has. */
+/**
+ * In work keys, claims have a namespace and volumes have none. Snapshot contents have none either, but have this mark,
+ * which no name contains.
+ */
 const SNAPSHOT_MARK = ':';
 
 const snapshotKey = (name: string | undefined): string => workKey('', `${SNAPSHOT_MARK}${name}`);

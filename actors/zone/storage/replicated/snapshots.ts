@@ -1,4 +1,4 @@
-// Keeps snapshots of replicated volumes: each is a volume that no pod uses, and begins with the data of another one. Pure.
+// Reconciles snapshots of replicated volumes: each is a volume that no pod uses, cloned from another volume. Pure.
 
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { KubernetesObject } from '../../../kinds/kinds.ts';
@@ -20,7 +20,7 @@ import { dataOf, isBeingCopied } from './data-source.ts';
 import { recording, replaceLost } from './replica-replacement.ts';
 import { newRecord } from './new-record.ts';
 
-/** Machines and disks change without a word to the snapshot. */
+/** Changes of machines and disks do not trigger the snapshot's reconciliation. */
 const LOOK_AGAIN_MS = 60_000;
 
 export function keepSnapshot(
@@ -32,7 +32,7 @@ export function keepSnapshot(
   const name = content.status?.snapshotHandle ?? `${SNAPSHOT_PREFIX}${content.metadata?.uid}`;
   const read = readCopies(records, name);
   if (isEnding(content)) {
-    // Each change of a record leads here again.
+    // Each change of a record triggers another reconciliation.
     if (isBeingCopied(records, name)) return NO_PLAN;
     const object: KubernetesObject = {
       ...content,
@@ -50,7 +50,7 @@ export function keepSnapshot(
     return { writes: [], also: recording(name, read, copies), requeueAfterMs };
   }
   if (read === undefined) return begin(view, records, content, name, moment);
-  // A machine copies it now.
+  // A machine is cloning the data now.
   if (read.copies.source !== undefined) return NO_PLAN;
   return say(content, {
     snapshotHandle: name,

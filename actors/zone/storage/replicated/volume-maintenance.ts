@@ -1,4 +1,5 @@
-// Decides what happens to a replicated volume: it gets a third machine after a loss that lasts, and goes with its claim. Pure.
+// Maintains a replicated volume: replaces a replica whose machine stays lost, and deletes the volume with its claim.
+// Pure.
 
 import type { StoreView } from '../../../../consensus/index.ts';
 import { findCondition, withCondition } from '../../../kinds/meta/conditions.ts';
@@ -30,7 +31,7 @@ import { recording, replaceLost } from './replica-replacement.ts';
 type Claim = Stored<'PersistentVolumeClaim'>;
 type StorageVolume = Stored<'PersistentVolume'>;
 
-/** A machine copies a volume at one moment, as soon as it is there. */
+/** A machine makes its point-in-time clone of a volume as soon as the new volume exists. */
 const COPYING_MS = 2_000;
 
 export function keepVolume(
@@ -61,7 +62,7 @@ export function keepVolume(
   return { ...told, notes, also: recording(name, read, copies), requeueAfterMs };
 }
 
-/** The machines take their copies away once the record is gone. */
+/** The machines delete their replicas once the record is gone. */
 function letGo(volume: StorageVolume, read: ReadCopies | undefined, { nowMs }: Moment): Plan {
   if (!finalizersOf(volume).includes(COPIES_FINALIZER)) return NO_PLAN;
   const finalizers = finalizersOf(volume).filter(
@@ -86,7 +87,7 @@ interface Told {
   readonly claim: Claim | undefined;
 }
 
-/** Volume and claim say where the data is. Pods go there. */
+/** Records in the volume and the claim where the data is, so that pods are scheduled there. */
 function tell(
   view: ObjectView,
   before: Told,

@@ -1,4 +1,4 @@
-// Creates the kinds of volume snapshots once per zone. Users may replace or delete them.
+// Bootstraps the CustomResourceDefinitions of volume snapshots once per zone. Users may replace or delete them.
 
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { RecordRule } from '../../../objects/store/proposed-writes.ts';

@@ -39,7 +39,7 @@ const SNAPSHOT_FINALIZERS = [
 /** The parameters of a class that name the Secret for its driver. */
 const SECRET = 'csi.storage.k8s.io/snapshotter-secret';
 
-/** Whether somebody has installed the controller of the Kubernetes project, which does the same. */
+/** Whether Kubernetes' own snapshot controller is installed, which does the same work. */
 const isDoneByOthers = (view: ObjectView): boolean =>
   view
     .list('Deployment')
@@ -97,7 +97,7 @@ function begin(view: ObjectView, snapshot: VolumeSnapshot, name: string, moment:
     [`${MARKS}/deletion-secret-namespace`]: found.parameters?.[`${SECRET}-namespace`] ?? '',
   };
   const { name: snapshotName = '', uid = '', resourceVersion = '' } = snapshot.metadata ?? {};
-  // Without a class, the usual of the driver counts.
+  // Without a class, the driver's default applies.
   const className = found.metadata?.name;
   const named = className !== undefined && { volumeSnapshotClassName: className };
   const content: SnapshotContent = {
@@ -195,7 +195,7 @@ function follow(snapshot: VolumeSnapshot, content: SnapshotContent, moment: Mome
   return { writes };
 }
 
-/** A claim that is still being filled from the snapshot keeps it. */
+/** A claim that is still being restored from the snapshot blocks its deletion. */
 const isBeingRead = (view: ObjectView, { metadata }: VolumeSnapshot): boolean =>
   view.list('PersistentVolumeClaim', metadata?.namespace ?? '').some(({ spec, status }) => {
     const source = spec?.dataSourceRef ?? spec?.dataSource;
@@ -228,7 +228,7 @@ function endSnapshot(
   };
 }
 
-/** The reason stands in the status, once. */
+/** Writes the reason to the status, once. */
 function refuse(snapshot: VolumeSnapshot, message: string, { nowMs }: Moment): Plan {
   if (snapshot.status?.error?.message === message) return NO_PLAN;
   const status = { readyToUse: false, error: { message, time: timestamp(nowMs) } };

@@ -1,4 +1,4 @@
-// The kinds of volume snapshots, as far as they are read here. Their definitions in the cluster check the rest.
+// The types of volume snapshots, limited to the fields that Skein reads. The CRDs in the cluster validate the rest.
 
 import type { ObjectReference } from 'kubernetes-types/core/v1.d.ts';
 import type { CustomKind, KubernetesObject } from '../../../kinds/kinds.ts';
@@ -32,7 +32,7 @@ export interface VolumeSnapshot extends KubernetesObject {
   };
 }
 
-/** What a driver makes of a snapshot. */
+/** The driver's side of a snapshot. */
 export interface SnapshotContent extends KubernetesObject {
   readonly spec: {
     readonly driver: string;
