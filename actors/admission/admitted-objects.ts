@@ -1,7 +1,7 @@
 // Runs admission on the writes of controllers and peers. The API server has already admitted the writes of users.
 //
-//   write --> nobody concerned: written at once
-//         --> changed and judged first, while the writer works on; a refusal is the error `forbidden`
+//   write --> no webhook or policy matches: written at once
+//         --> mutated and validated first, while the writer keeps working; a refusal is the error `forbidden`
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { Store, Transaction } from '../../consensus/index.ts';

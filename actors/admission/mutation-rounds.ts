@@ -1,6 +1,6 @@
 // Runs mutating policies and webhooks in order, then reinvokes those with `reinvocationPolicy: IfNeeded`.
 //
-//   policies --> webhooks --> changed? --> what the server makes of it --> those who repeat, if others changed it since
+//   policies --> webhooks --> changed? --> built-in mutations --> reinvoke those that have not seen the latest changes
 //                                          (never a third round)
 
 import type { KubernetesObject } from '../kinds/kinds.ts';

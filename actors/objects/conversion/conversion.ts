@@ -1,7 +1,7 @@
 // Converts custom resources from their stored version to another version.
 //
-// Without a converter, versions differ by their schemas only. With one, it is asked for those that it has not converted
-// before, many at once.
+// Without a conversion webhook, versions differ only by their schemas. With one, the objects that it has not converted
+// before are sent to it in batches.
 
 import type { WebhookClientConfig } from 'kubernetes-types/apiextensions/v1.d.ts';
 import { failed, ok, randomUuid, SkeinError } from '../../../runtime/index.ts';

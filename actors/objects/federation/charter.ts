@@ -1,7 +1,7 @@
 // The charter: the record of which zones are federated, which of them vote, and the home zone of each shared namespace.
 //
-// Each zone keeps the newest decided charter in its own log, and acts on nothing else. How zones agree on the next one
-// is the business of zone/federation/charter/.
+// Each zone stores the newest decided charter, and acts on no other. zone/federation/charter/ implements how zones
+// agree on the next one.
 
 import type { KeyValue, StoreView } from '../../../consensus/index.ts';
 import type { Result } from '../../../runtime/index.ts';

@@ -1,7 +1,7 @@
 // Cross-zone connections: the header that names the target, and the status byte that accepts or refuses it.
 //
-//   open(zone, 'connect', passage) --> the other zone looks for a pod, or its API --> THROUGH, then bytes both ways
-//                                                                                 \-> REFUSED, then the end
+//   open(zone, 'connect', target) --> the other zone finds a pod, or its API --> `THROUGH`, then bytes both ways
+//                                                                            \-> `REFUSED`, then the stream ends
 
 import type { Duplex } from 'node:stream';
 import { z } from 'zod';

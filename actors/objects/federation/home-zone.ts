@@ -1,12 +1,13 @@
 // Whether this zone may accept writes as the home zone of a shared namespace, and the records that decide it.
 //
-//   no        the newest charter here names another home, or this one has given the namespace away
-//   surely    and most voting zones have lately said that they know no other charter: nobody else is its home
-//   alone     and they have not. It goes on, with a warning: others may have named another home meanwhile, and then
-//             what is written here is a late edit there
+//   no        this zone's newest charter names another home zone, or this zone has handed the namespace over
+//   surely    this is the home zone, and a majority of voting zones has recently confirmed that it knows no other
+//             charter, so no other zone is the home zone
+//   alone     this is the home zone, but unconfirmed. It accepts writes with a warning: the other zones may have named
+//             another home zone meanwhile, and then these writes are unreplicated writes
 //
-// The log learns of it some seconds late. So this decides on writes and their warnings; what may never run twice counts
-// the leases themselves.
+// The store learns of changes some seconds late. So this decides only writes and their warnings; anything that must
+// never run twice tracks the leases directly.
 
 import type { StoreView } from '../../../consensus/index.ts';
 import { charterOf, ownZone, zonesPrefix } from './charter.ts';

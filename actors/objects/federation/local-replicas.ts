@@ -1,7 +1,7 @@
 // How many replicas of a shared workload run in this zone: its own, plus those failed over from other zones.
 //
-// Every zone computes this alone, from the same shares. Those that hear each other get parts of one sum; who is parted
-// from the others runs too many copies, never too few.
+// Every zone computes this independently, from the same replica distribution. Zones that reach each other arrive at
+// parts of the same total. A partitioned zone runs too many replicas, never too few.
 
 import type { Shares, Standing } from './zone-records.ts';
 

@@ -1,11 +1,12 @@
 // Origin records: which revision of the home zone's object a mirrored object shows, so that a write from another zone
 // can state its precondition.
 //
-//   /skein/zones/origins/registry/services/shop/web    41 paris        its modRevision in the home paris
-//                                                      41 paris UID    and its uid, where the copy has another one
+//   /skein/zones/origins/registry/services/shop/web    41 paris        its modRevision in the home zone paris
+//                                                      41 paris UID    and its uid, if the mirror has another one
 //
-// Written in the same transaction as the copy, and deleted with it. A zone that has become the home deletes the
-// object first and the origin later (0.2.0 never did), so an origin that is older than its object is ignored.
+// An origin is written in the same transaction as the mirrored object, and deleted with it. A zone that has become the
+// home zone deletes the object first and the origin later (0.2.0 never did), so an origin that is older than its object
+// is ignored.
 
 import type { StoreView } from '../../../consensus/index.ts';
 import type { ObjectKey } from '../../kinds/kinds.ts';

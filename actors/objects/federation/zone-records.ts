@@ -1,8 +1,8 @@
 // The records about shared workloads in a zone's store. Each has one writer, and readers in several features.
 //
-//   shares      how many copies each zone runs, and who stands in for whom     the home decides, the others follow
-//   counts      how many run in another zone, as it told                       following writes them
-//   standings   which zones are silent or returning                            the watch over zones writes them
+//   shares      replicas per zone, and their failover targets   decided by the home zone, mirrored by the others
+//   counts      the replicas that another zone has reported     written by mirroring
+//   standings   which zones are unreachable or returning        written by the zone failover duty
 
 import { prefixEnd } from '../../../consensus/index.ts';
 import type { Operation, StoreView } from '../../../consensus/index.ts';

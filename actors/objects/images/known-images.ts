@@ -1,6 +1,6 @@
 // The zone's record of known images: the digest to which a registry last resolved each name, and for which credentials.
 //
-// Only names that pods use come here, once for each change, and the oldest make room for new ones.
+// Only names that pods use are recorded, once per change, and the oldest records are evicted for new ones.
 
 import { z } from 'zod';
 import { prefixEnd } from '../../../consensus/index.ts';

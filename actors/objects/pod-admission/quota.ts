@@ -2,7 +2,7 @@
 //
 // If two peers admit objects at the same time, one is written first and the other is counted again.
 //
-//   created here: status.used grows with it        deleted anywhere: the quota controller counts anew
+//   created here: status.used grows with it        deleted anywhere: the quota controller recounts
 
 import type { Pod, ResourceQuota } from 'kubernetes-types/core/v1.d.ts';
 import { SkeinError } from '../../../runtime/index.ts';

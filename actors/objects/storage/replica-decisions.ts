@@ -2,9 +2,10 @@
 //
 //   both current --alone, take--> one current --complete--> both current
 //
-// All that was acknowledged is in every current copy, so any of them may go on without the others: those need the log to
-// write alone, and it refuses them. A copy becomes current again only by the word of the only one that is.
-// Each decision is written, even if nothing seems to change: that makes every older proposal fail.
+// Every acknowledged write is in every current replica, so any of them may continue without the others. The others
+// would need a decision in the store to write alone, and it is refused to them. A replica becomes current again only
+// when the sole current replica says so. Each decision is written even if nothing seems to change, because that makes
+// every older proposal fail.
 
 import type { StoreView } from '../../../consensus/index.ts';
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';

@@ -1,7 +1,7 @@
 // The volume attacher port, for volumes that a machine must attach before the first pod uses them and detach after the
 // last.
 //
-//   first pod --> bring --> open, for each pod ... close, for each pod --> take away
+//   first pod --> attach (`bring`) --> open, for each pod ... close, for each pod --> detach (`takeAway`)
 
 import type { PersistentVolumeSpec, Volume } from 'kubernetes-types/core/v1.d.ts';
 import type { Result } from '../../../runtime/index.ts';

@@ -1,7 +1,7 @@
 // Tracks the nodes on which a volume is mounted, and decides when another node may take it over. Pure.
 //
-// Processes that were killed have left data that their machine still writes. So a volume for a single node goes to the
-// next one only when the last has unmounted it, or surely writes no more.
+// A machine may still be flushing data that killed processes have left. So a single-node volume moves to the next node
+// only when the previous one has unmounted it, or has certainly stopped writing.
 
 import type { CSIDriver } from 'kubernetes-types/storage/v1.d.ts';
 import { isNodeReady } from '../../kinds/core/node-status.ts';

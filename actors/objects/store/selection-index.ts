@@ -3,7 +3,7 @@
 //
 //   labelled objects     are indexed by each label
 //   selecting objects    are indexed by the rarest label that their selector requires
-//   Services and slices  are indexed by the nodes, pods and addresses that they lead to
+//   Services and slices  are indexed by the nodes, pods and addresses that they route to
 
 import type { Labels, Selector } from '../../kinds/values/label-selectors.ts';
 import { selectorOf, selectorOfLabels } from '../../kinds/values/label-selectors.ts';

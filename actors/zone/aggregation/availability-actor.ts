@@ -1,6 +1,6 @@
 // The duty that probes whether the servers of APIServices are available.
 //
-//   change of the APIService, its Service or its slices, or 30 s later --> asked --> condition, if it is new
+//   change of the APIService, its Service or its slices, or 30 s later --> probe --> condition, if it has changed
 
 import { ok } from '../../../runtime/index.ts';
 import type { Actor, Context, Result } from '../../../runtime/index.ts';

@@ -1,10 +1,10 @@
 // The duty that makes scheduled backups, on one peer that holds the cluster's keys.
 //
-//   waiting --period without a backup--> making --whole, with its volumes--> older ones removed --> waiting
-//      ^                                   '--failed--> noted for `skein doctor`, tried again soon --'
+//   waiting --period without a backup--> making --complete, with its volumes--> older ones removed --> waiting
+//      ^                                   '--failed--> recorded for `skein doctor`, retried soon --'
 //
-// Its name is noted before it is written. If this peer dies before it tells that it is whole, the next one finds it there.
-// It waits for nobody but the place itself, so one that cannot be reached harms nothing else.
+// A backup's name is recorded before the file is written. If this peer dies before it reports completion, the next
+// holder finds the file. The duty waits only for the destination, so an unreachable destination harms nothing else.
 
 import type { KeyValue, Store, TransactionResult } from '../../../consensus/index.ts';
 import type { Actor, Clock, Context, Result } from '../../../runtime/index.ts';

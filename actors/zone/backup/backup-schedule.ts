@@ -1,7 +1,7 @@
 // The backup schedule: when backups are due, where they go, and which old ones are removed. Pure.
 //
-//   schedule   one record in the log, set by an administrator
-//   report     one record beside it: what came of the last attempts, written by the duty
+//   schedule   one record in the store, set by an administrator
+//   report     a second record with the outcome of the last attempts, written by the duty
 
 import { z } from 'zod';
 import type { StoreView } from '../../../consensus/index.ts';

@@ -1,10 +1,10 @@
 // The alert controller: fires an alert when an object's symptom has lasted, and resolves it when the object is healthy
 // again.
 //
-//   change --> things that it concerns --> symptoms --lasted--> alert in the log --well for a while--> gone
-//                                            '--not yet--> looked at again when it will have
+//   change --> affected subjects --> symptoms --lasted--> alert in the store --healthy for a while--> resolved
+//                                       '--not yet--> checked again when it will have lasted
 //
-// How long something has lasted is read from the objects, so whoever takes this duty over goes on where it was.
+// A symptom's age is read from the objects, so the duty's next holder continues where this one stopped.
 
 import type { Operation, StoreView } from '../../../consensus/index.ts';
 import { uidOfNamespace } from '../../objects/namespace-uid.ts';

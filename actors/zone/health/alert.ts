@@ -1,8 +1,8 @@
 // Symptoms and alerts: their types, and their records in the store.
 //
-//   symptom   seen now, in an object or by the doctor; it may pass
-//   alert     a symptom that has lasted: a record in the log, one for each thing
-//   told      beside it: which receivers know, written by who tells them
+//   symptom    a problem seen now, in an object or by the doctor; it may pass
+//   alert      a symptom that has lasted: one record in the store for each subject
+//   delivery   a second record (`told/`) of which receivers were notified, written by the notifier
 
 import { prefixEnd } from '../../../consensus/index.ts';
 import type { KeyValue, StoreView } from '../../../consensus/index.ts';

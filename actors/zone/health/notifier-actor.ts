@@ -1,7 +1,7 @@
 // The notifier duty: sends pending notifications to receivers, and records each delivery in the store.
 //
-//   alerts, silences, receivers --> news for each receiver --sent--> noted, so that whoever takes over tells it no second time
-//                                     ^--after a rest, each time twice as long--not reached, which its status says--'
+//   alerts, silences, receivers --> pending notifications --sent--> recorded, so the next holder does not resend them
+//                                     ^--exponential backoff-- receiver unreachable, as its status says --'
 
 import type { Store } from '../../../consensus/index.ts';
 import type { Actor, Context, Result } from '../../../runtime/index.ts';

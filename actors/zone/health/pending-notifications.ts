@@ -1,9 +1,9 @@
 // Decides which notifications each receiver is due: alerts that are new, got worse, are still firing or are resolved.
 // Pure.
 //
-//   alert --30 s for others of its kind--> told --every 4 h again--> gone: told once that it is over
+//   alert --wait 30 s for similar alerts--> sent --repeated every 4 h--> resolved: one last notification
 //
-// What a lost machine or another alert explains is told with that one, and not by itself.
+// An alert that a lost machine or another alert explains is sent with that cause, and not by itself.
 
 import type { AlertSeverity } from '../../kinds/skein/alert-receiver-fields.ts';
 import { isWorse } from './alert.ts';

@@ -1,9 +1,9 @@
 // Notifies receivers when this peer has no quorum, in which case no peer can hold a duty. Runs on every peer.
 //
-//   in touch --30 s without a quorum--> waits for its turn --nobody here has told it--> tells --in touch again--> it is over
-//                                          '--somebody here has--> still, for as long as that peer is heard'
+//   quorum --30 s without one--> waits for its turn --no reachable peer has notified--> notifies --quorum--> resolved
+//                                   '--another peer has--> stays quiet for as long as that peer is reachable
 //
-// Peers that are cut off from each other tell it twice, which is better than never.
+// Peers that are cut off from each other each send the alert, which is better than not at all.
 
 import type { Store } from '../../../consensus/index.ts';
 import type { Mesh } from '../../../mesh/index.ts';

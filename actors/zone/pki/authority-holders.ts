@@ -1,12 +1,12 @@
 // Decides which peers hold the keys of the cluster's certificate authority: voters, and learners until three peers do.
 //
-// Each holder encrypts it for peers that should have it and do not. The leader removes copies from those that should
-// not, once all others have theirs.
+// Each holder encrypts the keys for peers that should have them and do not. The leader removes the copies of peers that
+// should not have them, once all others have theirs.
 //
-//   box in the log for this peer --opened--> held --box taken away--> forgotten
+//   encrypted copy in the store for this peer --decrypted--> held --copy removed--> forgotten
 //
-// A peer may have kept what it once had. Removing its copy keeps honest peers from holding keys without need, but does
-// not undo a theft.
+// A peer may have saved the keys that it once had. Removing its copy keeps honest peers from holding keys without need,
+// but does not undo a theft.
 
 import type {
   Compare,

@@ -1,7 +1,7 @@
 // Renews the certificates of a running peer well before they expire: membership, serving, administrator's.
 //
-//   waiting --two thirds of the life are over, or it does not hold--> asking --signed and kept--> waiting
-//                                                                   '--refused, nobody there, no room--> asks again later
+//   waiting --two thirds of the lifetime are over, or it is invalid--> requesting --signed and stored--> waiting
+//                                                                        '--refused, no signer, disk full--> retry
 
 import type { Clock, Logger, Random, Result, Timer } from '../../../runtime/index.ts';
 import { asSkeinError, failed } from '../../../runtime/index.ts';

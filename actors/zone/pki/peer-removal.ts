@@ -1,8 +1,8 @@
 // Ends another peer's membership at a user's request, whether that peer is running or not.
 //
-//   judged: may it go? --one transaction--> record ended, name free, authority and seat taken, Node and duties gone
-//      every peer, as it applies that:       cuts its links (mesh)         the leader: gives its vote to another
-//      the peer itself, if it lives:         ends its pods and itself      duties: pods run elsewhere
+//   may it be removed? --one transaction--> record ended, name freed, authority and seat taken, Node and duties gone
+//      every peer, as it applies that:       cuts its links (mesh)         the leader: gives its vote to another peer
+//      the peer itself, if it is running:    ends its pods and itself      duties: pods run elsewhere
 
 import type { KeyValue, Store } from '../../../consensus/index.ts';
 import type { Mesh, PeerId } from '../../../mesh/index.ts';

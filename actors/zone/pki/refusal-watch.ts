@@ -1,7 +1,7 @@
 // Decides when a peer that others refuse was really removed: one refusal may be outdated or a lie. Pure.
 //
-//   linked --refused as ended, by everybody it meets, for a while, and linked to nobody--> its membership was ended
-//          --refused as a stranger, as long----------------------------------------------> nobody's list has it
+//   linked --no link, and every peer it meets refuses it for a while as a former member--> its membership was ended
+//          --the same, but refused as a stranger---------------------------------------> it is on no member list
 
 import type { MemberVerdict } from '../../../mesh/index.ts';
 

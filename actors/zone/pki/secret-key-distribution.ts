@@ -1,10 +1,10 @@
 // Holds the encryption keys for Secrets on this peer. On the leader, it also creates, distributes and rotates them.
 //
-//   the zone may seal --> first key --> Secrets are sealed with it, old ones step by step
+//   the zone may seal --> first key --> Secrets are encrypted with it, existing ones step by step
 //          ^                                                |
-//          '-- a new one, known to all before it is used <--'   after 90 days, and when a membership ends
+//          '-- a new key, known to all before it is used <--'   after 90 days, and when a membership ends
 //
-// No key is ever thrown away: what was sealed with it can be opened as long as any of its keepers is found.
+// No key is ever discarded: its Secrets can be decrypted as long as any peer that stores it can be found.
 
 import type { Compare, KeyValue, Operation, Store } from '../../../consensus/index.ts';
 import { levelKey, speaks } from '../../../consensus/index.ts';

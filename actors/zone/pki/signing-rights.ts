@@ -1,8 +1,8 @@
 // Signing rights: decides which certificates and tokens a member may get from a peer that holds the cluster's
 // authority. Pure.
 //
-//   administrator   anything: it may act as anybody anyway
-//   node            its own certificate, tokens for accounts of its own pods, and what somebody else has approved
+//   administrator   anything, since it may act as any user anyway
+//   node            its own certificate, tokens for the accounts of its own pods, and approved requests
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { ACCOUNT_PREFIX, PRIVATE_CLAIMS } from '../../objects/pki/account-claims.ts';

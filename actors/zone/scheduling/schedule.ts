@@ -1,9 +1,10 @@
 // The scheduling algorithm: an immutable view and a list of pods in, placements and reasons out.
 //
-//   pods with one demand are judged once: filter (traits) -> filter (room) -> score -> one ranking for each place
-//   each pod then takes the best:         points on top of a place + what the pod thinks of that place now
+//   once for pods with the same demand:   filter (traits) -> filter (resources) -> score -> a ranking for each domain
+//   each pod then takes the best:         the top score of a domain + the pod's current preference for that domain
 //
-// What can get better with a placement belongs to the place, so that a node in its ranking only gets worse.
+// Whatever can improve with a placement is scored per topology domain, so that a node's score in its ranking only
+// falls.
 
 import type { Random } from '../../../runtime/index.ts';
 import { assert, createSeededRandom } from '../../../runtime/index.ts';

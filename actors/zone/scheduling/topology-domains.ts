@@ -1,8 +1,9 @@
 // Ranks the nodes of each topology domain, once for all pods with the same demand.
 //
-//   demand --filter, score--> a ranking for each place --less what a node costs this pod--> its best node there
+//   demand --filter, score--> a ranking for each domain --minus a node's cost for this pod--> its best node there
 //
-// A place is a failure domain. If the pod says something about other pods, its nodes are also equal for that.
+// By default a domain is a failure domain. If the pod has affinity or spread terms, a domain's nodes are also
+// equivalent for those.
 
 import type { CompanyRules } from './affinity/affinity-and-topology-spread.ts';
 import { refusedByRoom } from './filters.ts';

@@ -1,8 +1,8 @@
 // The write guard: checks on the leader whether a peer may write a transaction, for the user or duty that it names.
 //
-//   transaction --> read: objects, records, from which state (proposal-reading.ts)
-//               --> may he who it is for?     user: RBAC    duty: its holder    leader: this peer    authority: a holder
-//               --> may he write each of it?  objects here, records by the rule of the room that they belong to
+//   transaction --> read its objects and records, and the state that it is based on (proposal-reading.ts)
+//               --> check the writer.   user: RBAC    duty: its holder    leader: this peer    authority: a holder
+//               --> check each write.   objects here, records by the rule of the feature that owns them
 
 import type { Proposal, ProposalJudge, StoreView } from '../../../consensus/index.ts';
 import { SkeinError } from '../../../runtime/index.ts';

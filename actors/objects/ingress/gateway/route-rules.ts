@@ -1,7 +1,7 @@
 // Reads the rules of HTTPRoutes and GRPCRoutes as HTTP routes. Pure.
 //
-//   rule --its Services are alike--> one route for each match
-//        --some have filters, or are not there--> a route for each Service and match, which gets its share by chance
+//   rule --its backends are alike--> one route for each match
+//        --some have filters, or are missing--> a route for each backend and match, with a random share of requests
 
 import type { ObjectView } from '../../objects.ts';
 import { SECTION_ENTRIES, textEntries } from '../budget.ts';

@@ -1,10 +1,12 @@
 // Encrypts (seals) and decrypts (opens) the text of a Secret: an adapter over Node's cryptography.
 //
-//   {"kind":"Secret","apiVersion":"v1","metadata":{…},"sealed":"KEY.BASE64"}     BASE64: salt (16) | packing, text | tag (16)
+//   {"kind":"Secret","apiVersion":"v1","metadata":{…},"sealed":"KEY.BASE64"}
 //
-// Each text is encrypted by AES-256-GCM with a key and a nonce of its own, derived from the salt, so no nonce is ever
-// used twice. The store's key is authenticated with it: nobody can move a Secret to another name. Names, labels and
-// owners stay readable, since whoever cannot open a Secret still has to find, count and delete it.
+//   BASE64: salt (16) | compression flag, text | tag (16)
+//
+// Each text is encrypted by AES-256-GCM with its own key and nonce, derived from the salt, so no nonce is ever reused.
+// The store key is authenticated too, so a Secret cannot be moved to another name. Names, labels and owners stay
+// readable, because a peer that cannot decrypt a Secret must still find, count and delete it.
 
 import { createCipheriv, createDecipheriv, createHmac, randomBytes } from 'node:crypto';
 import { deflateRawSync, inflateRawSync } from 'node:zlib';

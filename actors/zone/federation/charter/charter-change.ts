@@ -1,10 +1,11 @@
 // One CASPaxos round on the charter, as a state machine: takes the zones' responses and returns the next step. Pure.
 //
-//   prepare --most promised--> accept --most accepted--> decided
-//      |                          |
-//      '--------------------------+--> outbid, behind: try again      refused: it cannot be done now
+//   prepare --quorum promised--> accept --quorum accepted--> decided
+//      |                            |
+//      '----------------------------+--> outbid, behind: retry      refused: the change is impossible for now
 //
-// What another zone left half done is finished first, if it may be decided: changes are made to decided charters alone.
+// Another zone's incomplete proposal is completed first if it may have been decided, because changes are made only to
+// decided charters.
 
 import { isDeepStrictEqual } from 'node:util';
 import { ok, SkeinError } from '../../../../runtime/index.ts';

@@ -1,7 +1,7 @@
 // The charter duty: maintains zone leases and repairs the charter.
 //
-//   every 8 s   has its lease renewed by each other zone, and tells whether most voting ones confirm it
-//   always      notes whose lease has ended here, and sees to it that the charter gets better
+//   every 8 s   renews this zone's lease at each other zone, and records whether a majority of voters confirms it
+//   always      records whose lease has expired here, and proposes the repairs that the charter needs
 //
 // Nothing is written while nothing changes.
 

@@ -1,11 +1,11 @@
 // Compares charters by epoch and version: which is newer, or whether they have diverged. Pure.
 //
-//   epoch 1   1 - 2 - 3 - 4 - 5 - 6        the others, who were not lost after all
+//   epoch 1   1 - 2 - 3 - 4 - 5 - 6        the other zones, which were not lost after all
 //                      \
-//   epoch 2             4' - 5' - 6'       a survivor that went on alone after 3
+//   epoch 2             4' - 5' - 6'       a survivor that was recovered alone after version 3
 //
-// Who knows 3 or less of the first line takes over the second. Who knows 4 has parted from it: a person joins one side to
-// the other.
+// A zone that knows version 3 or less of epoch 1 adopts epoch 2. A zone that knows version 4 has diverged, and an
+// operator must join one side to the other.
 
 import type { Charter, Recovery } from '../../../objects/federation/charter.ts';
 

@@ -1,6 +1,7 @@
 // Computes the successor of a decided charter. Pure.
 //
-// Voters change in two steps: first most of the old and most of the new ones must agree, then the old ones are let go.
+// Voters change in two steps (joint consensus): first majorities of both the old and the new voters must agree, then
+// the old voters are dropped.
 
 import type { Result } from '../../../../runtime/index.ts';
 import { ok } from '../../../../runtime/index.ts';

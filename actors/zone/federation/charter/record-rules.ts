@@ -1,7 +1,7 @@
 // Write rules for the charter's records in this zone's store.
 //
-// Every peer may answer for its zone, so peers write votes and decisions themselves. The duty alone says who is silent,
-// and whether this zone is confirmed.
+// Every peer may answer for its zone, so peers write votes and decisions themselves. Only the duty records which zones
+// are unreachable, and whether this zone is confirmed.
 
 import { charterKey, ownZoneKey } from '../../../objects/federation/charter.ts';
 import {

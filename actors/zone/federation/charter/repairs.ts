@@ -1,9 +1,9 @@
 // Charter repairs: computes the next change that the charter needs, from this zone's observations. Pure.
 //
-//   voters   as many as there should be, without lost ones
-//   homes    those of silent zones, and of this one while it is emptied, go to who has followed them furthest
-//   vote     one that this zone may have forgotten is given back
-//   given    a home that was not given away after all is named anew
+//   voters   restore the right number of voters, without lost zones
+//   homes    move those of unreachable zones, and of this zone while it drains, to the zone that mirrored furthest
+//   vote     give up a vote that this zone may have lost
+//   given    name this zone as the home zone again after a handover that did not happen
 
 import { prefixEnd } from '../../../../consensus/index.ts';
 import type { StoreView } from '../../../../consensus/index.ts';

@@ -1,10 +1,10 @@
 // The CASPaxos acceptor: turns a request and this zone's records into one transaction or a refusal. Pure.
 //
-//   prepare   promises to accept nothing older         and says what was accepted last
-//   accept    accepts the charter that follows `base`  unless something newer was promised
-//   learn     knows that a charter is decided          and acts on it from then on
+//   prepare   promises to accept no lower ballot       and returns what it accepted last
+//   accept    accepts the charter that follows `base`  unless a higher ballot was promised
+//   learn     records that a charter is decided        and acts on it from then on
 //
-// The vote is one key. Each change compares it, so any peer of the zone may answer, also several at once.
+// The vote is one key. Each change compares that key, so any peer of the zone may answer, even several at once.
 
 import type {
   Compare,

@@ -1,8 +1,8 @@
 // Zone leases: which zones are reachable from here, and until when other zones are sure to consider this zone
 // reachable. Pure.
 //
-//   holder        asks every 8 s, counts from before it asked, and stops 10 % early
-//   other zone    an ordinary lease of 30 s in its log, with the key `heard`; once that ended, `silent`
+//   holder          renews every 8 s, counts from before it sent the request, and stops 10 % early
+//   granting zone   an ordinary lease of 30 s in its store, with the key `heard`; after it expires, the key `silent`
 
 import type { StoreView, Transaction } from '../../../../consensus/index.ts';
 import { charterKey, charterOf } from '../../../objects/federation/charter.ts';

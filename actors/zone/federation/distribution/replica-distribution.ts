@@ -1,6 +1,7 @@
 // Replica distribution: decides how many replicas of a workload each zone runs, and where they fail over to.
 //
-// What runs stays where it is, unless a zone may not have it any more, has no room, or too few zones have a copy.
+// Running replicas stay where they are, unless their zone is no longer allowed or lacks capacity, or too few zones have
+// a replica.
 
 import type { Shares } from '../../../objects/federation/zone-records.ts';
 import { countOf } from '../../../objects/federation/capacity-offers.ts';

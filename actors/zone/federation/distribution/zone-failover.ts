@@ -1,10 +1,10 @@
 // The failover state that this zone tracks for another zone: when it becomes unreachable, and how it takes its replicas
 // back. Pure.
 //
-//            30 s unheard                 heard                patience over, each minute
-//    (none) --------------> silent ----------------> returning ---------------------------> a quarter less covered
-//                             ^     30 s unheard        |
-//                             +-------------------------+                  nothing covered for a day: (none)
+//           30 s unreachable              reachable             after the failback delay, each minute
+//    (none) ----------------> silent ---------------> returning -------------------------------------> a quarter
+//                               ^   30 s unreachable      |                                            fails back
+//                               +-------------------------+     nothing failed over for a day: (none)
 
 import type { Standing } from '../../../objects/federation/zone-records.ts';
 

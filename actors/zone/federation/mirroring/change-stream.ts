@@ -1,11 +1,11 @@
 // The change stream protocol for mirroring shared namespaces, carried by the `follow` service between zones.
 //
-//   follower --> place                          I have seen everything up to there
-//            <-- list of NAMESPACE              all keys there are, with revisions
-//            --> wanted                         those that are new or other here
-//            <-- changes                        and from then on whatever changes
+//   subscriber --> cursor                       it has seen everything up to there
+//              <-- list of NAMESPACE            all keys, with revisions
+//              --> wanted                       the keys that the subscriber lacks or has in another revision
+//              <-- changes                      their values, and from then on every change
 //
-// Keys are the same in both logs.
+// Keys are the same in both stores.
 
 import { z } from 'zod';
 

@@ -1,6 +1,7 @@
 // Compares the publisher's full list of a namespace with this zone's mirror. Pure.
 //
-// A list may delete, so it has a brake: a home that came back without its data must not empty the other zones.
+// A list can cause deletions, so there is a safety limit: a home zone that came back without its data must not empty
+// the other zones.
 
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { KubernetesObject } from '../../../kinds/kinds.ts';

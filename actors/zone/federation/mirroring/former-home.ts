@@ -1,6 +1,7 @@
 // Turns a former home zone's objects into mirrored objects when another zone becomes the home zone.
 //
-// Only what the new home knew of counts. What was made here later is in no other zone, so nobody may delete it.
+// This applies only to objects that the new home zone knew. Objects that were created here later exist in no other
+// zone, so they must not be deleted.
 
 import { epochKey, epochOf } from '../../../../consensus/index.ts';
 import type { StoreView } from '../../../../consensus/index.ts';

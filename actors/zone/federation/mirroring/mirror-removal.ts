@@ -1,7 +1,7 @@
 // Removes the mirrors of namespaces that are no longer shared with this zone.
 //
-// Data stays: a claim with a volume becomes this zone's own, and so does its namespace. The same holds for what was
-// here before it was shared.
+// Data stays: a claim with a volume becomes this zone's own, and so does its namespace. The same holds for objects that
+// were here before the namespace was shared.
 
 import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.d.ts';
 import { prefixEnd } from '../../../../consensus/index.ts';

@@ -1,8 +1,8 @@
 // Decides what one received change writes to this zone's store. Pure.
 //
-//                      nothing here    a copy                       this zone's own
-//   it is there        create          update, or replace it        leave it, or take it over
-//   it is gone         nothing         delete                       leave it
+//                             nothing here    a mirrored object       this zone's own object
+//   exists at the publisher   create          update, or replace it   leave it, or take it over
+//   deleted there             nothing         delete                  leave it
 
 import type { Namespace, Service } from 'kubernetes-types/core/v1.d.ts';
 import type { Operation, StoreView, Transaction } from '../../../../consensus/index.ts';

@@ -1,6 +1,6 @@
 // The mirroring duty: keeps one change stream open to each reachable zone that shares a namespace with this zone.
 //
-//   a zone is heard --open--> following --broken--> a pause, longer each time --> open again
+//   a zone is reachable --open--> mirroring --stream breaks--> growing backoff --> open again
 
 import type { Store } from '../../../../consensus/index.ts';
 import { talkOver } from '../../../../mesh/index.ts';

@@ -1,9 +1,9 @@
 // The publisher: streams the changes in shared namespaces to another zone, with one stream per subscribing zone.
 //
-//   log --watch--> keys that changed --value by then--> changes --> the other zone
+//   store --watch--> changed keys --their value at send time--> changes --> the other zone
 //
-// A key that changes often is told as it is at last. So a slow zone makes nobody wait, and nothing grows but a set of
-// keys, which has a limit.
+// Changes to a key are coalesced: only its latest value is sent. So a slow zone blocks no writer, and the only thing
+// that grows is a bounded set of keys.
 
 import type { KeyValue, Store } from '../../../../consensus/index.ts';
 import { epochOf, prefixEnd } from '../../../../consensus/index.ts';

@@ -1,8 +1,8 @@
 // Derives the charter change that a namespace's Placement requires. Pure.
 //
-//   Placement --> the namespace is shared by its home with these zones
-//   a zone that is not wanted any more leaves once nothing of the namespace runs there, and it has no data in use
-//   no Placement --> all others leave, and then the namespace is this zone's own again
+//   Placement --> the home zone shares the namespace with these zones
+//   a zone that is no longer wanted leaves once nothing of the namespace runs there, and it has no data in use
+//   no Placement --> all other zones leave, and then the namespace is this zone's own again
 
 import type { Job } from 'kubernetes-types/batch/v1.d.ts';
 import { prefixEnd } from '../../../../consensus/index.ts';

@@ -1,9 +1,9 @@
 // The subscriber: mirrors one other zone for the lifetime of a change stream.
 //
-//   list --> this zone has its own objects there: hold the namespace, and ask for the list again later
-//        --> want what is new or other --> changes --> all here: delete what the list lacks; now it is covered
-//        --> the home was restored: compare all contents first, and hold the namespace if they differ
-//   changes --> written at once, with the place in the feed
+//   list --> this zone has conflicting objects: hold the namespace, and request the list again later
+//        --> request new or changed keys --> changes --> all arrived: delete what the list lacks; now it is in sync
+//        --> the home zone was restored: compare all contents first, and hold the namespace if they differ
+//   changes --> written at once, with the stream cursor
 
 import type { Talk } from '../../../../mesh/index.ts';
 import type { Logger, Timer } from '../../../../runtime/index.ts';

@@ -1,7 +1,7 @@
 // Replays the unreplicated writes of a former home zone at its successor, for objects that have not changed since.
 //
-//   late edit --the new home still has what was there before--> written there, with its version as the condition
-//             '--somebody was faster, or may not--> kept for people, with the reason
+//   unreplicated write --object unchanged at the new home zone--> replayed there, with its revision as precondition
+//                      '--object changed, or write refused--> retained for users, with the reason
 
 import type { Result } from '../../../../runtime/index.ts';
 import type { KubernetesObject, ObjectKey } from '../../../kinds/kinds.ts';

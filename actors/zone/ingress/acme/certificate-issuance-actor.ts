@@ -1,7 +1,7 @@
 // The duty that obtains and renews certificates for Ingresses from an ACME authority, one at a time.
 //
-//   wish --challenges into the log--> every proxy answers --> authority --> Secret --> every proxy shows it
-//     ^--after a rest, each time twice as long--failed, with a note on the Ingress--'
+//   request --challenges into the store--> every proxy answers --> authority --> Secret --> every proxy serves it
+//     ^--exponential backoff-- failed, with an Event on the Ingress --'
 
 import type { Secret } from 'kubernetes-types/core/v1.d.ts';
 import { ok, randomUuid, wait } from '../../../../runtime/index.ts';

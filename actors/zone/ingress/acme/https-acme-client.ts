@@ -1,6 +1,6 @@
 // The ACME client: orders certificates from an authority over HTTPS.
 //
-//   directory -> account -> order -> each host: challenge answered, checked -> order finalized -> certificate
+//   directory -> account -> order -> each host: challenge answered, validated -> order finalized -> certificate
 
 import {
   createHash,

@@ -1,6 +1,6 @@
 // Gives each Gateway a dedicated address if the zone has an address pool, through a Service that routes to the proxies.
 //
-//   Gateway --Service of type LoadBalancer--> address of the pool --> node port of each machine that answers --> its proxy
+//   Gateway --Service of type LoadBalancer--> pool address --> node port of each serving machine --> its proxy
 
 import type { Service } from 'kubernetes-types/core/v1.d.ts';
 import type { EndpointSlice } from 'kubernetes-types/discovery/v1.d.ts';

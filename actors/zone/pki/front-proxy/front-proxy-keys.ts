@@ -1,7 +1,7 @@
 // Generates the front-proxy certificate with which peers authenticate to extension API servers.
 //
-// Whoever has such a certificate can be anybody at those servers. So it comes from an authority of its own, which this
-// API does not trust.
+// The holder of such a certificate can impersonate any user at those servers. So it comes from a separate authority,
+// which this API server does not trust.
 
 import type { Secret } from 'kubernetes-types/core/v1.d.ts';
 import { FRONT_PROXY } from '../../../objects/routing/services/front-proxy.ts';

@@ -1,12 +1,13 @@
 // Certificate authority rotation: computes the next step from the cluster's record, the request and the peers'
 // progress. Pure.
 //
-//   wish: begin --> trusted ---> signing ----------------> serving ---> the new one alone
-//                   by all       certificates and tokens    APIs show
-//                                of users are the new one's theirs
-//                                    '-- until an administrator wishes to finish --'
+//   begin --> trusted    all peers trust the new authority
+//         --> signing    it signs users' certificates and tokens; this lasts until an administrator asks to finish
+//         --> serving    the APIs serve certificates that it has signed
+//         --> the new authority alone
 //
-// Each step waits until all living peers have taken the one before, so that nobody meets what he does not trust yet.
+// Each step waits until all live peers have applied the previous one, so that no peer meets a certificate that it does
+// not trust yet.
 
 import type { Authority, AuthorityKeys } from '../certificate-authority.ts';
 import { isFor, isSameAuthority } from '../x509-authority.ts';

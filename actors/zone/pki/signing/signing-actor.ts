@@ -1,6 +1,6 @@
 // The duty that signs approved CertificateSigningRequests, with the authority of this peer or of another.
 //
-//   approved --signed--> status.certificate          nobody has the authority right now --> again, until somebody has
+//   approved --signed--> status.certificate          no peer with the authority is available --> retry until one is
 
 import { ok } from '../../../../runtime/index.ts';
 import type { CertificateSigningRequest } from 'kubernetes-types/certificates/v1.d.ts';

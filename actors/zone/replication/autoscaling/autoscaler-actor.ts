@@ -1,7 +1,7 @@
 // Runs all HorizontalPodAutoscalers: measures the pods of each every 15 s, decides, and writes size and status at once.
 //
-//   new or changed --> look --> measure (async) --> decide (pure) --> write --> look again in 15 s
-//                       ^                                               | overtaken: a moment later
+//   new or changed --> sync --> measure (async) --> decide (pure) --> write --> sync again in 15 s
+//                       ^                                               | conflict: retry a moment later
 
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';

@@ -1,7 +1,8 @@
 // Decides about one HorizontalPodAutoscaler: the size of its target, its status and its Events. Pure.
 //
-//   metrics --> the largest size that one asks for --> windows and limits --> new size
-//   A metric that says nothing forbids to shrink, and if none says anything, the size stays.
+//   metrics --> the largest recommended size --> stabilisation windows and limits --> new size
+//
+// A metric without a value prevents scaling down, and if no metric has a value, the size stays.
 
 import type {
   HorizontalPodAutoscaler,

@@ -1,7 +1,7 @@
 // The CronJob controller: creates a Job when one is due, and deletes old ones.
 //
-// A Job and the status that remembers its moment are written together. So whichever peer does it, and wherever that peer
-// dies, no moment gets two Jobs, and none is forgotten.
+// A Job and the status that records its scheduled time are written together. So whichever peer does it, and whenever
+// that peer dies, no scheduled time gets two Jobs, and none is missed.
 
 import type { CronJob, CronJobStatus, Job } from 'kubernetes-types/batch/v1.d.ts';
 import type { Controller, Moment, Note, Plan } from '../../duties/controller.ts';

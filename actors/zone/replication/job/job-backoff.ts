@@ -1,7 +1,7 @@
 // How long a Job waits before it replaces a failed pod: 10 s, doubled with each failure, up to 10 min. Pure.
 //
-// The wait follows from the pods that are there, so it holds for whichever peer looks. A pod that was deleted is replaced
-// at once.
+// The wait is computed from the existing pods, so it is the same on every peer. A pod that was deleted is replaced at
+// once.
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { earlierFailures, endedAtMs, hasSucceeded } from './job-pods.ts';

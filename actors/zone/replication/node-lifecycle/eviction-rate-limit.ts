@@ -1,16 +1,16 @@
 // Limits how fast lost nodes get the taint that lets their pods be replaced. Pure. silence-actor.ts limits deletions.
 //
-// If few nodes are lost, it happens at once. If many are, it is slow, as then it may be the network. It works per
-// failure domain, like Kubernetes' node lifecycle controller, and with its rates.
+// If few nodes are lost, eviction starts at once. If many are, it is slow, because the cause may be the network. The
+// limit applies per failure domain, as in Kubernetes' node lifecycle controller, and with its rates.
 //
-//   silent nodes of a domain             pods of lost nodes
+//   unreachable nodes of a domain        pods of lost nodes
 //   fewer than 3, or under a third       are evicted at once
-//   a third and more, or all             of one node every 10 s   (its --node-eviction-rate, 0.1 a second)
-//   55 % and more, but not all           of one node every 100 s  (its --secondary-node-eviction-rate, 0.01 a second)
+//   a third and more, or all             of one node every 10 s   (--node-eviction-rate, 0.1 a second)
+//   55 % and more, but not all           of one node every 100 s  (--secondary-node-eviction-rate, 0.01 a second)
 //   all, in every domain                 stay
 //
-// NotReady is written at once in any case. The first node of a domain is evicted at once as well. When nodes were
-// evicted is read from the nodes themselves, so a new leader continues where the last one stopped.
+// NotReady is written at once in any case. The first node of a domain is evicted at once as well. Eviction times are
+// read from the Nodes themselves, so a new leader continues where the last one stopped.
 
 const SLOW_MS = 10_000;
 const SLOWEST_MS = 100_000;

@@ -1,6 +1,6 @@
 // How long a lost Node has been unreachable, as the leader records it, and how long each of its pods waits. Pure.
 //
-// The leader measures the silence on its monotonic clock, and only while it has a quorum. So neither a jump of a wall
+// The leader measures the duration on its monotonic clock, and only while it has a quorum. So neither a jump of a wall
 // clock nor an outage of the whole zone brings a deletion forward.
 
 import type { Node, Pod } from 'kubernetes-types/core/v1.d.ts';

@@ -2,7 +2,7 @@
 // deletions.
 //
 //   peer suspected --> kernel probed each second --> node lost: result written on the Node
-//   a pod's wait is over, and the rate limit allows it --> the silence written on the Node --> eviction controller deletes
+//   a pod's wait is over, within the rate limit --> duration written on the Node --> eviction controller deletes
 
 import { speaks } from '../../../../consensus/index.ts';
 import type { Store } from '../../../../consensus/index.ts';

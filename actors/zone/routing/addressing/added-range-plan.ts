@@ -1,7 +1,7 @@
 // Reconciles a ServiceCIDR that a user adds: Services get addresses from it until it is deleted. Pure.
 //
-//   made --------> its ranges are in the record, which all machines follow
-//   deleted -----> closed, until the last Service with an address there is gone --> out of the record, and away
+//   created --> its ranges are in the record, which all machines watch
+//   deleted --> closed, until the last Service with an address in it is gone --> removed from the record, and deleted
 
 import { prefixEnd, speaks } from '../../../../consensus/index.ts';
 import type { StoreView } from '../../../../consensus/index.ts';

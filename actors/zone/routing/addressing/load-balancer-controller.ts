@@ -1,10 +1,10 @@
 // Assigns addresses to Services of type LoadBalancer, and writes them to their status.
 //
-//   no pool             the addresses of all ready machines, or of those with its pods for the policy Local
-//   a pool              one address of it for each family, which belongs to the Service until that is gone
-//   left to others      what they write into the status stays
+//   no pool              the addresses of all ready machines, or of those with its pods for the policy Local
+//   a pool               one pool address for each family, which the Service keeps until it is deleted
+//   another controller   whatever that controller writes into the status stays
 //
-// It also records the order in which ports of machines are claimed, and tells claimants that have to wait.
+// It also records the order in which ports of machines are claimed, and notifies claimants that have to wait.
 
 import type { LoadBalancerIngress, Node, Service } from 'kubernetes-types/core/v1.d.ts';
 import { levelKey, prefixEnd } from '../../../../consensus/index.ts';

@@ -1,8 +1,8 @@
 // Allocates a pod CIDR to each node, and releases it when the node is permanently gone.
 //
-//   Node comes, with a container engine --> one free part of the zone's range: record and Node in one transaction
-//   Node deleted, its peer still a member --> kept, because its pods go on, and given again to the new Node
-//   Node and membership gone --> free
+//   Node with a container engine joins --> a free part of the zone's range: record and Node in one transaction
+//   Node deleted, its peer still a member --> retained, because its pods keep running, and given to the new Node
+//   Node and membership gone --> released
 
 import type { Compare, Operation, Store, StoreView } from '../../../../consensus/index.ts';
 import { prefixEnd } from '../../../../consensus/index.ts';

@@ -1,8 +1,8 @@
 // Holds one address of the pool on this machine, while this peer has the duty for it.
 //
-//   duty taken --> address held, announced at once and each minute --> this machine shall not serve it: ended
-//   ended, or its peer killed --> the kernel lets go of it soon, and meanwhile another machine has announced it
-//   the machine stood still --> the same, so it is not taken back from the next
+//   duty taken --> address held, announced at once and each minute --> this machine should not serve it: duty ends
+//   duty ended, or peer killed --> the kernel removes the address soon; meanwhile another machine has announced it
+//   the machine was paused --> the same, so the address is not taken back from the next machine
 
 import type { Actor, Clock, Context, Result } from '../../../../runtime/index.ts';
 import type { AddressAnnouncer } from '../../../objects/routing/address-announcer.ts';

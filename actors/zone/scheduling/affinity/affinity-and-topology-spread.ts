@@ -1,8 +1,8 @@
 // Pod affinity, anti-affinity and topology spread: where a pod may run and where it prefers to, during one batch.
 //
-// A rule looks at places, not at nodes. Its crowds are counted once for a batch, and each placement adds to them.
-// Where a topology key has nearly as many places as there are nodes, as the host name has, its rules are asked for single
-// nodes instead: otherwise each of thousands of places would be looked at for each pod.
+// A rule evaluates topology domains, not nodes. Its pod counts are computed once per batch, and each placement adds to
+// them. If a topology key has nearly as many domains as there are nodes, as the host name has, its rules are evaluated
+// for individual nodes instead: otherwise each of thousands of domains would be evaluated for each pod.
 
 import type { Stored } from '../../../kinds/kinds.ts';
 import { isPodActive } from '../../../kinds/pod/pod-status.ts';

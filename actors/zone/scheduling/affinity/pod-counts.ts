@@ -1,7 +1,7 @@
 // Counts the pods on each node that match a query, and updates the counts incrementally on every change.
 //
-// A question is counted once, when it is first asked. From then on, a changed pod finds the questions that concern it
-// by its labels and its owner. The terms of running pods are found by the labels of the pod that they are about.
+// A query is counted in full once, when it is first made. From then on, the queries that a changed pod affects are
+// found by its labels and its owner. The terms of running pods are found by the labels of the pod that they match.
 
 import type { KindName, Stored } from '../../../kinds/kinds.ts';
 import { controllerOf } from '../../../kinds/meta/meta.ts';

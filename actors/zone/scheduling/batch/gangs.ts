@@ -1,9 +1,9 @@
 // Gang scheduling, for Jobs whose pods start together or not at all: a gang's progress, and which gang yields to which.
 // Pure.
 //
-//   pods are made --> gathering --> whole: all are bound or none --> begun: those lost are replaced one by one
-//                                                                      | two that lack pods wait for each other
-//                        gathering <-- the later one ends as a whole --+
+//   pods are created --> gathering --> complete: all are bound or none --> begun: lost pods are replaced one by one
+//                                                                            | two gangs that lack pods deadlock
+//                        gathering <-- the later gang is ended as a whole ---+
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { isInGang, jobOf, podsAtOnce } from '../../../kinds/batch/batch-options.ts';

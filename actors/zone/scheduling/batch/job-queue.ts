@@ -1,10 +1,10 @@
 // The batch queue: the Jobs whose pods wait for nodes. All Jobs that may fit are tried in one pass and in order, so
 // that none overtakes another because it was tried at a better moment.
 //
-//           add                      take
-//   (none) -----> to be looked at ----------> tried
-//                        ^                      | something changed
-//                        +----------------------+   (not before the rest after the last look is over)
+//           add                 take
+//   (none) -----> to be tried ----------> tried
+//                      ^                    | something changed
+//                      +--------------------+   (not before the backoff after the last pass is over)
 
 import type { Amounts } from './dominant-share.ts';
 import { NOTHING, plus } from './dominant-share.ts';

@@ -1,6 +1,7 @@
 // The pools of devices that a node can use, from the slices that drivers publish. Pure.
 //
-//   a pool is all slices of its newest generation; while some of them are missing, nothing of it is given
+// A pool consists of all slices of its newest generation. While some of them are missing, none of its devices is
+// allocated.
 
 import type { Stored } from '../../../kinds/kinds.ts';
 import { matchesNodeSelector } from '../../../kinds/pod/node-affinity.ts';

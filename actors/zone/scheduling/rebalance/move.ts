@@ -1,9 +1,9 @@
 // Decides whether a running pod would be clearly better off on another node, with the scheduler's own filters and
 // scores.
 //
-//   the zone without the pod --> points of its node and of all others --> the best one, if it wins by far
+//   the zone without the pod --> scores of its node and of all others --> the best node, if it wins by far
 //
-// Both sides are judged without the pod, so after a move the same comparison speaks for staying.
+// Both sides are scored without the pod, so after a move the same comparison favours staying.
 
 import { parseTimestamp } from '../../../kinds/meta/meta.ts';
 import { findCondition } from '../../../kinds/meta/conditions.ts';

@@ -1,8 +1,8 @@
 // The rebalancing duty: while enabled, it moves pods to better nodes, one at a time, each after the previous pod's
 // replacement is ready.
 //
-//   look --a pod would gain--> evict it --written--> wait for its owner --calm--> look
-//     '--nobody would--> rest until something changes
+//   check --a pod would gain--> evict it --written--> wait for its owner --stable--> check
+//     '--no pod would--> idle until something changes
 
 import type { Store } from '../../../../consensus/index.ts';
 import type { Mesh } from '../../../../mesh/index.ts';

@@ -1,6 +1,6 @@
 // The two rebalancing records in the store: whether pods may be moved to better nodes, and the recent moves.
 //
-//   setting   there while an administrator wants it
+//   setting   exists while an administrator has rebalancing enabled
 //   report    the last moves, written together with each eviction
 
 import type { StoreView } from '../../../../consensus/index.ts';

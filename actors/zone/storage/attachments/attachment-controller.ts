@@ -3,7 +3,7 @@
 //   a pod has a node --> VolumeAttachment --> attached --> the node mounts the volume
 //   the last pod there has ended --> the node has unmounted it --> VolumeAttachment deleted --> detached
 //
-// It also remembers in volumes that somebody said that a machine is off. Its Node may be deleted after that.
+// It also records in volumes that a machine was declared powered off, so that its Node may be deleted afterwards.
 
 import type { Controller, Moment, Note, Plan } from '../../duties/controller.ts';
 import { NO_PLAN } from '../../duties/controller.ts';

@@ -1,6 +1,6 @@
 // Expands a replicated volume when its claim requests more, and reports the progress in the claim. Pure.
 //
-//   claim asks for more --> the log says so --> both machines enlarge their copy --> the file system grows --> claim has it
+//   claim requests more --> recorded --> both machines enlarge their replica --> the file system grows --> claim status
 
 import { findCondition, withCondition, withoutCondition } from '../../../kinds/meta/conditions.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
