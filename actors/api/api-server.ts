@@ -1,4 +1,4 @@
-// The Kubernetes API as a function from requests to answers, without sockets.
+// The Kubernetes API server as a function from requests to responses, without sockets.
 //
 //   request --> who? --> which route? --> may they? --> discovery | Skein's own | one of the kinds --> answer
 //                 any stage may throw a StatusError, which becomes the answer
@@ -106,7 +106,7 @@ function refuse(options: GatewayOptions, request: ApiRequest, error: unknown): A
   );
 }
 
-/** What is known of a request, and the seat that it has. */
+/** A request's audit entry, and its flow control seat. */
 interface Turn {
   readonly entry: AuditEntry;
   readonly leaveSeat: () => void;
@@ -233,7 +233,7 @@ export function createGateway(options: GatewayOptions): Gateway {
     const request = hasBody ? { ...arrived, body: await readBody() } : arrived;
     if (route.type === 'path') {
       if (isPrometheusPath(route.path)) {
-        // Most peers are never asked, and do without the language.
+        // Most peers never get a PromQL query, so the engine is loaded on demand.
         const { answerPrometheus } = await import('./prometheus/prometheus-api.ts');
         return answerPrometheus(options, request, route.path, user);
       }

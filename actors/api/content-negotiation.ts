@@ -1,4 +1,4 @@
-// Writes answers in the encoding that the client asks for, refusals as well. What it cannot have comes in JSON.
+// Content negotiation: encodes responses, including errors, as the client asks. Falls back to JSON.
 
 import { isLargeForYaml, writeYaml, yamlPieces } from '../../runtime/index.ts';
 import { encodeObject } from './protobuf/frames.ts';
@@ -7,7 +7,7 @@ import type { ApiResponse } from './request/api-request.ts';
 import { bodyOf } from './request/api-request.ts';
 import { isObject } from './request/body.ts';
 
-/** Long lists in protobuf have their form already, since their items are kept. */
+/** Long protobuf lists are already encoded, since their items are cached. */
 export function inAskedForm(accept: string | undefined, response: ApiResponse): ApiResponse {
   if (response.type !== 'json' && response.type !== 'list') return response;
   const answered = response.type === 'json' ? response.body : response.head;

@@ -1,4 +1,4 @@
-// Objects of users' kinds in the version that a client asked for, and in the one that is stored.
+// Converts custom resources between the version that a client asked for and the stored version.
 
 import { apiVersionOf } from '../kinds/kind-table.ts';
 import type { KubernetesObject } from '../kinds/kinds.ts';
@@ -21,7 +21,7 @@ async function converted(
   throw new StatusError(500, 'InternalError', result.error.message);
 }
 
-/** Throws 500 when the server that converts them fails. */
+/** Throws 500 when the conversion webhook fails. */
 export const inAskedVersion = (
   exchange: Asked,
   objects: readonly KubernetesObject[],
@@ -31,7 +31,7 @@ export const inAskedVersion = (
     ? converted(exchange, exchange.definition, objects)
     : objects;
 
-/** As it is written to the store. Throws 500 when the server that converts it fails. */
+/** The object as it is written to the store. Throws 500 when the conversion webhook fails. */
 export async function inStoredVersion(
   exchange: Asked,
   object: KubernetesObject,

@@ -1,12 +1,13 @@
-// Refuses requests that another site had a browser send. They would come with the certificate that the browser holds.
+// CSRF protection: refuses requests that another site made a browser send, which would carry the browser's client
+// certificate.
 
 import { bearerIn } from './authentication.ts';
 import type { ApiRequest } from './request/api-request.ts';
 import { StatusError } from './status.ts';
 
-/** What `Sec-Fetch-Site` says of requests by the API's own pages, and by the person. */
+/** The values of `Sec-Fetch-Site` for requests made by the API's own pages, and by the user directly. */
 const OWN = new Set(['same-origin', 'none']);
-/** How the names of all browsers begin. */
+/** The prefix of every browser's User-Agent. */
 const BROWSER = /^Mozilla\//;
 
 /** `HOST:PORT` of an origin, without a port that its scheme implies. Undefined for `null` and for pages in files. */
@@ -24,8 +25,8 @@ function isForeignPage(origin: string, { headers }: Pick<ApiRequest, 'headers'>)
 }
 
 /**
- * Throws 403. One that passes on the requests of its own page adds `X-Forwarded-For`, which no browser sends to another
- * site without asking first, and the API never allows it.
+ * Throws 403. A proxy that forwards the requests of its own page adds `X-Forwarded-For`, which no browser sends to
+ * another site without a preflight request, and the API never allows it.
  */
 export function refuseForeignSite(request: Pick<ApiRequest, 'headers'>): void {
   const { 'sec-fetch-site': site, 'x-forwarded-for': forwarded, origin } = request.headers;

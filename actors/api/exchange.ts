@@ -34,11 +34,11 @@ export interface Exchange {
   readonly admittedAt: number;
   /** What webhooks and policies leave for the audit log. */
   readonly annotations: Map<string, string>;
-  /** Makes room for others while this request waits for somebody outside. */
+  /** Releases the flow control seat while this request waits for an external service. */
   readonly leaveSeat: () => void;
   /** For a large write: lets other work run between its stages. */
   readonly pause?: (() => Promise<void>) | undefined;
-  /** Whether rules are judged later, since others may still change the object. */
+  /** Whether validation is deferred, because webhooks or policies may still mutate the object. */
   readonly isDraft?: boolean;
 }
 

@@ -96,7 +96,7 @@ export async function answerExtra(
   const named = { group, plural: extra.plural, kind: extra.kind };
   if (!reply.ok) {
     const { code, message } = reply.error;
-    // Nobody has an older version of such an object: something else is in the way, and only the handler knows what.
+    // Such objects have no versions to conflict: something else is in the way, and only the handler knows what.
     if (code === 'conflict') throw new StatusError(409, 'Conflict', message);
     throw fromSkeinError(reply.error, named, name);
   }

@@ -23,7 +23,7 @@ export interface ExtraRequest {
   readonly user: User;
   /** Whether the user may do this as well. */
   readonly may: (deed: Deed) => boolean;
-  /** On whose behalf the handler writes to the log. */
+  /** On whose behalf the handler writes to the store. */
   readonly behalf: Behalf;
 }
 

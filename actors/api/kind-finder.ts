@@ -1,4 +1,4 @@
-// Finds the kind that a path of the API means, also when this peer has not heard of its definition yet.
+// Finds the kind that an API path names, even if this peer has not seen its definition yet.
 
 import { noSuchPath } from './status.ts';
 import type { ServedKind } from '../kinds/served-kinds.ts';
@@ -14,7 +14,9 @@ export function createKindFinder({
 }: Pick<GatewayOptions, 'objects' | 'store'>): (route: ResourceRoute) => Promise<ServedKind> {
   let running: Promise<unknown> = Promise.resolve();
   let next: Promise<unknown> | undefined;
-  /** All who ask while a barrier is under way share the next one, so that misspelt paths cost no round trip each. */
+  /**
+   * All requests that arrive during a barrier share the next one, so that misspelt paths do not cost a round trip each.
+   */
   const caughtUp = (): Promise<unknown> => {
     next ??= running.then(() => {
       next = undefined;
@@ -28,7 +30,7 @@ export function createKindFinder({
     const find = (): ServedKind | undefined => objects.view.kinds().at(group, version, plural);
     const known = find();
     if (known !== undefined) return known;
-    // Only users' groups have a dot, and some of ours.
+    // Only custom groups have a dot, and some built-in ones.
     if (group.includes('.')) await caughtUp();
     const found = find();
     if (found === undefined) throw noSuchPath();

@@ -1,4 +1,4 @@
-// The options of the API gateway: the store, the objects, and ports to all that it does not own.
+// The options of the API server: the store, the objects, and ports to everything that it does not own.
 
 import type { Store } from '../../consensus/index.ts';
 import type { Ties } from '../../mesh/index.ts';
@@ -52,15 +52,15 @@ export interface GatewayOptions {
    */
   readonly mayLeaderBeOlder?: () => boolean;
   readonly extras: ExtraResources;
-  /** The series of all peers, for questions below /prometheus. Absent where nobody keeps any. */
+  /** The series of all peers, for queries below /prometheus. Absent if no series are stored. */
   readonly series?: LeafSource | undefined;
-  /** Asks API servers of users what they offer. Absent where discovery does not need to know. */
+  /** Fetches discovery data from extension API servers. Absent if discovery does not need it. */
   readonly ask?: AskService;
   /** The memory of this process for data. Default: unlimited. */
   readonly memoryBytes?: number | undefined;
   /** What is recorded of requests, and where. Default: lines about changes and refusals in `log`. */
   readonly audit?: AuditDesk | undefined;
-  /** The ways to zones that write shared namespaces. Default: this zone writes all of its own. */
+  /** The federation links to the home zones of shared namespaces. Default: this zone writes all of its namespaces. */
   readonly ties?: Pick<Ties, 'zones' | 'open'>;
   readonly clock: Clock;
   readonly random: Random;

@@ -56,7 +56,7 @@ function firstCauses(causes: readonly StatusCause[]): readonly StatusCause[] {
   return kept;
 }
 
-/** An error for the client. Any stage of a request may throw it, and the gateway turns it into the answer. */
+/** An error for the client. Any stage of a request may throw it, and the API server turns it into the response. */
 export class StatusError extends Error {
   readonly status: Status;
 

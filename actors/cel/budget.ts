@@ -1,4 +1,4 @@
-// How much an evaluation may cost. Each step is counted, so none can run for ever.
+// The cost budget of a CEL evaluation. Each step is counted, so that no evaluation can run forever.
 
 import { BudgetSpentError } from './expression-error.ts';
 
@@ -7,7 +7,7 @@ export class Budget {
   readonly #whole: Budget | undefined;
   #left: number;
 
-  /** What is spent here counts for `whole` too, such as a call's for all that a request may cost. */
+  /** Whatever is spent here also counts against `whole`, as one call counts against the budget of a whole request. */
   constructor(limit: number, whole?: Budget) {
     this.#limit = limit;
     this.#left = limit;

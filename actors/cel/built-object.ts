@@ -1,4 +1,4 @@
-// An object that an expression made, such as `Object{spec: ...}`.
+// An object that a CEL expression has constructed, such as `Object{spec: ...}`.
 
 import type { ObjectType } from './value-type.ts';
 import { MapValue } from './values.ts';

@@ -1,6 +1,7 @@
-// Texts by their characters: rare ones take two places of JavaScript's, so places and lengths differ.
+// Strings by Unicode code point. Some code points take two UTF-16 units, so positions and lengths differ from
+// JavaScript's.
 
-/** The second half of a character that has two. */
+/** Whether the unit is a low surrogate. */
 const isLatter = (code: number): boolean => code >= 0xdc_00 && code < 0xe0_00;
 const isFormer = (code: number): boolean => code >= 0xd8_00 && code < 0xdc_00;
 
@@ -12,7 +13,7 @@ export function lengthOf(text: string): number {
   return length;
 }
 
-/** Where JavaScript has the character with this number; `undefined` beyond the end. */
+/** The UTF-16 index of the code point with this index; `undefined` beyond the end. */
 export function placeOf(text: string, character: number): number | undefined {
   let place = 0;
   for (let i = 0; i < character; i++) {
@@ -26,7 +27,7 @@ export function placeOf(text: string, character: number): number | undefined {
   return place;
 }
 
-/** By characters, not by the halves that JavaScript splits rare ones into. */
+/** Compares by code points, not by UTF-16 units. */
 export function compareTexts(one: string, two: string): number {
   if (one === two) return 0;
   const length = Math.min(one.length, two.length);

@@ -1,4 +1,4 @@
-// When two values are the same, and which of two comes first.
+// Equality and ordering of CEL values.
 
 import type { Budget } from './budget.ts';
 import { compareTexts } from './characters.ts';
@@ -19,7 +19,7 @@ import {
 import type { Value } from './values.ts';
 
 /**
- * A number of any type as JavaScript compares it. Two whole numbers are compared exactly; beside a double both are
+ * Converts numbers of any type for comparison. Two integers are compared exactly; if one is a double, both become
  * doubles, as in Go.
  */
 function numbersOf(
@@ -37,7 +37,7 @@ function numeric(value: Value): number | bigint | undefined {
   return value instanceof Double || value instanceof Uint ? value.value : undefined;
 }
 
-/** Values of different types are not equal, but numbers are compared by what they are worth. */
+/** Values of different types are not equal, but numbers are compared by numeric value. */
 export function areEqual(budget: Budget, one: Value, two: Value): boolean {
   if (one === two) return true;
   if (typeof one !== 'object' && typeof two !== 'object') {

@@ -1,10 +1,10 @@
-// What goes wrong while an expression is evaluated.
+// Errors during the evaluation of a CEL expression.
 
 export class ExpressionError extends Error {
   override readonly name = 'ExpressionError';
 
   constructor(message: string) {
-    // An expression may fail for each item of a list. Where in Skein that happens says nothing, and takes long to find.
+    // An expression may fail for each item of a list. A stack trace would be useless, and is slow to capture.
     const limit = Error.stackTraceLimit;
     Error.stackTraceLimit = 0;
     super(message);
@@ -12,7 +12,7 @@ export class ExpressionError extends Error {
   }
 }
 
-/** The budget is spent. Unlike other errors, `||` and `&&` do not pass over it. */
+/** The budget is spent. Unlike other errors, `||` and `&&` do not absorb it. */
 export class BudgetSpentError extends ExpressionError {
   constructor() {
     super('operation cancelled: actual cost limit exceeded');

@@ -1,4 +1,4 @@
-// Expressions in CEL: compiled once, with all problems told then, and evaluated as often as needed.
+// CEL expressions: compiled once, with all errors reported then, and evaluated as often as needed.
 
 import type { Budget } from './budget.ts';
 import { check, isWanted } from './checking/checker.ts';

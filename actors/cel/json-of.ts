@@ -1,4 +1,4 @@
-// The other way round: what an expression gave as plain JSON.
+// Converts the result of a CEL expression to plain JSON.
 
 import { ExpressionError } from './expression-error.ts';
 import { JsonList, JsonMap, JsonObject } from './json-values.ts';

@@ -1,4 +1,4 @@
-// Reads plain JSON as values, one step at a time: objects and lists only get a frame that knows their type.
+// Reads plain JSON as CEL values, lazily: objects and lists only get a wrapper that knows their type.
 
 import { ExpressionError } from './expression-error.ts';
 import { escapedName } from './field-names.ts';

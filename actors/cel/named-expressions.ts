@@ -18,7 +18,7 @@ export interface NamedExpression {
 type Given = Readonly<Record<string, unknown>>;
 
 export interface NamedExpressions {
-  /** What came of each, in their order. */
+  /** The compilation result of each expression, in order. */
   readonly compiled: readonly Compiled[];
   /** For expressions that may use them. */
   readonly scope: Scope;
@@ -26,7 +26,7 @@ export interface NamedExpressions {
   readonly bind: (given: Given, budget: Budget) => Given;
 }
 
-/** Values by name that are made when asked for, and kept. */
+/** Named values that are computed on first use, and cached. */
 class LazyValues extends MapValue {
   readonly #sources: ReadonlyMap<string, () => Value>;
   readonly #known = new Map<string, Value>();

@@ -1,4 +1,4 @@
-// Types from the schemas of Kubernetes' objects, with the sizes that bound the cost of expressions.
+// Derives CEL types from the schemas of Kubernetes objects, with the sizes that bound the cost of expressions.
 
 import { escapedName, isWord } from './field-names.ts';
 import { BOOL, DOUBLE, INT } from './value-type.ts';
@@ -7,7 +7,7 @@ import type { ObjectField, ValueType } from './value-type.ts';
 /** Kubernetes counts keys as if they had no size. */
 const MAP_KEYS: ValueType = { kind: 'string', sizeLimit: 0 };
 
-/** What is read of a schema. Others may stand in it. */
+/** The fields of a schema that are read. It may have others. */
 export interface ValueSchema {
   readonly type?: string;
   readonly format?: string;
@@ -110,7 +110,7 @@ function objectType(schema: ValueSchema, name: string, isResource: boolean): Val
   const names = new Map<string | undefined, string>();
   for (const field of Object.keys(fields)) {
     names.set(escapedName(field), field);
-    // Words of the language may stand behind a dot, so both `self.namespace` and `self.__namespace__` are right.
+    // Reserved words may follow a dot, so both `self.namespace` and `self.__namespace__` are valid.
     if (isWord(field)) names.set(field, field);
   }
   return {

@@ -1,4 +1,4 @@
-// What an expression may name: variables, and the functions of libraries.
+// The scope of a CEL expression: its variables, and the functions of its libraries.
 
 import type { Names } from './checking/checker.ts';
 import { KUBERNETES } from './library/kubernetes.ts';

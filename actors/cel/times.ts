@@ -1,4 +1,4 @@
-// Durations and points in time: read from texts and written as texts, to the nanosecond.
+// CEL durations and timestamps: parsing and formatting, to the nanosecond.
 
 import { ExpressionError } from './expression-error.ts';
 import { Duration, Timestamp } from './values.ts';
@@ -40,7 +40,7 @@ function nanosOf(text: string): bigint | undefined {
   return at === sign.length ? undefined : sign === '-' ? -nanos : nanos;
 }
 
-/** For a text that says no value of the type. */
+/** The error for a string that cannot be parsed as the type. */
 export const notReadable = (type: string): ExpressionError =>
   new ExpressionError(`type conversion error from 'string' to '${type}'`);
 

@@ -1,4 +1,4 @@
-// Types of values in expressions: what the checker compares, and how plain JSON is read.
+// CEL types: what the checker compares, and how plain JSON is read.
 
 /** A type without parts. `dyn` may be anything, `error` is what a wrong part of an expression has. */
 export interface PlainType {

@@ -1,4 +1,4 @@
-// Values in expressions. A boolean, a text, `null` and a whole number are JavaScript's own; the others have a class.
+// CEL values. Booleans, strings, `null` and integers are JavaScript primitives; all other types have a class.
 //
 // A whole number is a `number` as long as that is exact, and a `bigint` beyond.
 

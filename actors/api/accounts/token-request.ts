@@ -97,7 +97,7 @@ function audiencesIn(spec: JsonObject): readonly string[] {
   return wanted.length === 0 ? [ACCOUNT_ISSUER] : wanted;
 }
 
-/** What is asked for with its defaults, so that the rules of users can judge it. */
+/** The request with its defaults, so that admission webhooks and policies can evaluate it. */
 function withDefaults(body: JsonObject): JsonObject {
   const spec = objectAt(body, '', 'spec') ?? {};
   const expirationSeconds = spec['expirationSeconds'] ?? DEFAULT_SECONDS;

@@ -5,7 +5,7 @@ import type { TokenReview } from '../authentication.ts';
 import type { GatewayOptions } from '../options.ts';
 import { userOfClaims } from './account-review.ts';
 
-/** If a valid token belongs to nobody known here, the request waits this long for this peer to catch up. */
+/** If a valid token names an account that is unknown here, the request waits this long for this peer to catch up. */
 const CATCH_UP_MS = 1_000;
 
 /** Tokens that do not belong to ServiceAccounts are valid for the API only. */

@@ -1,4 +1,4 @@
-// Answers requests for APIServices: those of users are stored, and those of this API are computed.
+// Serves APIServices: those that users created are stored, and the local ones are computed.
 
 import type { APIService } from '../../kinds/apiregistration/api-service-fields.ts';
 import type { Exchange } from '../exchange.ts';

@@ -1,4 +1,5 @@
-// What the API servers of users offer: asked for in the background and kept, so that a dead one holds up nobody.
+// The discovery data of extension API servers: fetched in the background and cached, so that a dead server blocks no
+// request.
 //
 //   unknown --asked--> Current --no answer--> Stale, with what it offered last --answer--> Current
 
@@ -22,10 +23,10 @@ const AGAIN_MS = 60_000;
 const ANSWER_MS = 5_000;
 const ANSWER_LIMIT_BYTES = 4 * 1024 * 1024;
 
-/** What a server answered last. */
+/** A server's last discovery response. */
 export interface Offer {
   readonly resources: readonly ServedResource[];
-  /** Where its OpenAPI v3 document is, if it has one. */
+  /** The URL of the server's OpenAPI v3 document, if it has one. */
   readonly document?: string | undefined;
   /** Its part of OpenAPI v2. */
   readonly contents?: ForeignContents | undefined;
@@ -79,7 +80,7 @@ export function createExtensionCatalog(
     if (resources === undefined) return { ...before, isStale: true };
     const index = await read(server, '/openapi/v3');
     const document = index === undefined ? undefined : offeredDocument(index, group, version);
-    // The URL names a hash, so that the same one means the same content.
+    // The URL contains a hash, so the same URL means the same content.
     if (document !== undefined && document === before.document) {
       return { ...before, resources, isStale: false };
     }
@@ -103,7 +104,7 @@ export function createExtensionCatalog(
     if (!isSame) entries = undefined;
   };
 
-  /** Asks those that changed, and the others now and then, while somebody wants to know. */
+  /** Refreshes changed servers, and the others periodically, as long as clients use discovery. */
   const refresh = (): void => {
     const nowMs = clock.monotonicMs();
     for (const server of servers.all()) {

@@ -1,4 +1,4 @@
-// Passes requests on to the API servers of users, which APIServices name.
+// API aggregation: proxies requests to the extension API servers that APIServices name.
 //
 //   request --> who? may they? (here) --> APIService of its group and version? --> the server, told who asks
 
@@ -21,7 +21,7 @@ import { unavailable } from '../status.ts';
 export type ExtensionServer = Stored<'APIService'>;
 
 export interface ExtensionServers {
-  /** The server that answers for this route; undefined when this API does. */
+  /** The extension server for this route; undefined if this API server handles it. */
   readonly at: (route: Route) => ExtensionServer | undefined;
   /** All of them, the highest priority first. */
   readonly all: () => readonly ExtensionServer[];
@@ -42,7 +42,7 @@ function inOrder(one: ExtensionServer, other: ExtensionServer): number {
 /** `/apis/GROUP/VERSION`, or the OpenAPI document of it. */
 const OF_VERSION = /^(?:\/openapi\/v3)?\/apis\/([^/]+)\/([^/]+)$/;
 
-/** Follows the view as long as that exists. Without APIServices, a request costs one look at an empty map. */
+/** Watches the view for as long as it exists. Without APIServices, a request costs one lookup in an empty map. */
 export function createExtensionServers(view: Pick<ObjectView, 'list' | 'watch'>): ExtensionServers {
   const servers = new Map<string, ExtensionServer>();
   let sorted: readonly ExtensionServer[] | undefined;
@@ -79,9 +79,9 @@ export function targetOf(
   const backend = chooseBackend(view, place, random);
   if ('reason' in backend) throw refuse(backend.message);
   const condition = findCondition(server.status?.conditions, AVAILABLE);
-  // Whoever gets an answer may look for the condition next.
+  // A client that gets a response may look for the condition next.
   if (condition === undefined) throw refuse('it was not asked yet');
-  // Its pods may have come back since, so that only a server that does not answer is left alone.
+  // The server's pods may have come back since, so only a server that failed its discovery check is skipped.
   if (condition?.status === 'False' && condition.reason === 'FailedDiscoveryCheck') {
     throw refuse(condition.message ?? '');
   }

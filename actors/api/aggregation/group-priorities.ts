@@ -1,8 +1,8 @@
 // In which order clients look through the groups of the API: Kubernetes' priorities, the highest first.
 
-/** Groups that users bring have this one, unless an APIService gives another. */
+/** The priority of custom groups, unless an APIService gives another. */
 const USERS_PRIORITY = 1_000;
-/** After all that clients of Kubernetes know, before what users bring. */
+/** After all groups that Kubernetes clients know, and before custom groups. */
 const OWN_PRIORITY = 2_000;
 
 const PRIORITIES: Readonly<Record<string, number>> = {
@@ -31,6 +31,6 @@ const PRIORITIES: Readonly<Record<string, number>> = {
   'skein.dev': OWN_PRIORITY,
 };
 
-/** That of a group which is served here. */
+/** The priority of a group that is served locally. */
 export const priorityOf = (group: string): number =>
   Object.hasOwn(PRIORITIES, group) ? PRIORITIES[group]! : USERS_PRIORITY;

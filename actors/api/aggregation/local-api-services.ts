@@ -1,11 +1,11 @@
-// The APIServices of all that this API serves itself: computed when asked for, and never stored.
+// The local APIServices, for everything that this API server serves itself: computed on request, and never stored.
 
 import type { APIService } from '../../kinds/apiregistration/api-service-fields.ts';
 import { AVAILABLE } from '../../kinds/apiregistration/api-service.ts';
 import type { GroupVersion } from '../discovery/catalog.ts';
 import { priorityOf } from './group-priorities.ts';
 
-/** A server of a user may take over this group, so that nothing stands in its way. */
+/** An extension API server may take over these groups, so no local APIService must block it. */
 const REPLACEABLE: ReadonlySet<string> = new Set(['metrics.k8s.io']);
 
 /** The mark of APIServices that follow from what is served. */

@@ -1,4 +1,4 @@
-// Puts what API servers of users offer into the catalog, each group where its priority says. Pure.
+// Merges the resources of extension API servers into the catalog, with groups ordered by priority. Pure.
 
 import type { GroupVersion } from '../discovery/catalog.ts';
 import type { PresentCatalog } from '../discovery/current-catalog.ts';
@@ -22,7 +22,7 @@ export function createMergedCatalog(
   };
 }
 
-/** A server of a user takes over a group and version that are served here, too. */
+/** An extension API server takes over a group and version even if they are served locally. */
 export function mergedCatalog(own: Catalog, theirs: readonly ExtensionEntry[]): Catalog {
   if (theirs.length === 0) return own;
   const all = own.filter(

@@ -1,4 +1,4 @@
-// Reads what an API server of a user says that it offers. Pure.
+// Parses the discovery responses of an extension API server. Pure.
 
 import { isObject } from '../request/body.ts';
 import type { JsonObject } from '../request/json-object.ts';

@@ -21,7 +21,7 @@ export interface AuditEvent {
 export interface Occurrence {
   readonly auditID: string;
   readonly request: ApiRequest;
-  /** What was sent, once it was read. */
+  /** The request body, once it has been read. */
   readonly body: Uint8Array;
   readonly entry: AuditEntry;
   readonly asked: Attributes;
@@ -51,7 +51,7 @@ function sourcesOf({ headers, from }: ApiRequest): readonly string[] {
   );
 }
 
-/** What was sent as JSON; undefined when it cannot be read. */
+/** The request body as JSON; undefined when it cannot be parsed. */
 function sentObject(body: Uint8Array, contentType: string | undefined): unknown {
   if (body.length === 0) return undefined;
   const type = mediaTypeOf(contentType);

@@ -63,7 +63,7 @@ function matches(rule: AuditRule, user: User | undefined, asked: Attributes): bo
   );
 }
 
-/** The user is undefined when nobody knows who asks. */
+/** The user is undefined for a request that is not authenticated. */
 export function recordingOf(
   policy: AuditPolicy,
   user: User | undefined,

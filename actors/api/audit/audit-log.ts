@@ -11,11 +11,11 @@ export interface AuditEntry {
   impersonator?: User;
   asked?: Attributes;
   decision?: Decision;
-  /** What webhooks and policies said about it. */
+  /** The audit annotations from webhooks and policies. */
   annotations?: ReadonlyMap<string, string>;
   /** Headers that every answer to it has. */
   headers?: Headers;
-  /** Called when it is known who asks. */
+  /** Called once the request is authenticated. */
   authenticated?: () => void;
 }
 
@@ -30,7 +30,7 @@ const READS: ReadonlySet<string> = new Set(['get', 'head', 'list', 'options', 'w
 const cut = (text: string): string =>
   text.length > TEXT_LENGTH ? `${text.slice(0, TEXT_LENGTH)}…` : text;
 
-/** Reviews are questions, although they are sent as create requests. */
+/** Reviews only read, although they are sent as create requests. */
 const isQuestion = (asked: Attributes): boolean =>
   asked.type === 'resource' && asked.resource.endsWith('reviews');
 

@@ -165,7 +165,7 @@ function errorsOf(value: JsonObject): Errors {
       ? []
       : [notSupported('apiVersion', apiVersion, [AUDIT_VERSION])]),
     ...(kind === 'Policy' ? [] : [notSupported('kind', kind, ['Policy'])]),
-    // Without rules nothing would be recorded, which nobody wants who gives a policy.
+    // Without rules nothing would be recorded, which is never the intent of a policy.
     ...(isFilled(rules) ? [] : [required('rules', 'a policy needs at least one rule')]),
     ...checkShape('', value, POLICY),
     ...stagesOf('', value),

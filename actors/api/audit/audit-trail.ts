@@ -11,7 +11,7 @@ import type { Recording } from './audit-level.ts';
 import type { AuditEntry } from './audit-log.ts';
 import type { AuditPolicy, AuditStage } from './audit-policy.ts';
 
-/** Where events go. */
+/** The audit policy, and the sink for its events. */
 export interface AuditDesk {
   readonly policy: AuditPolicy;
   /** Must not wait, and not throw. */
@@ -103,11 +103,11 @@ export function followRequest(
         const told = followed(response, () => record('ResponseComplete', { status }));
         return { ...told, headers };
       }
-      // The items of a list can be read only once, and nobody wants to read them but this level.
+      // The items of a list can be read only once, and only this audit level needs them.
       const isList = response.type === 'list' || response.type === 'pieces';
       const isWhole = isList && decided().level === 'RequestResponse';
       const answer = isWhole ? rereadable(response) : response;
-      // Whoever cannot prove who he is gets no further than this.
+      // An unauthenticated request gets no further than this stage.
       const stage = entry.user === undefined ? 'ResponseStarted' : 'ResponseComplete';
       const isShown = isWhole || answer.type === 'json';
       record(stage, { status, body: isShown ? bodyOf(answer) : undefined });

@@ -1,4 +1,4 @@
-// Answers expressions that ask whether somebody may do something.
+// Answers the authorization checks that CEL expressions make.
 
 import type { AnswerAccess } from '../../admission/expression-run.ts';
 import type { Requester } from '../../kinds/kind-definition.ts';

@@ -38,8 +38,8 @@ const NAMESPACES = 'namespaces';
 const STARTED: ReadonlySet<string> = new Set(['attach', 'exec', 'portforward']);
 
 /**
- * The attributes of a request. `method` is only used for paths. A list of one name counts as that object, so that whoever
- * may read nothing else can still watch it.
+ * The attributes of a request. `method` is only used for paths. A list that selects one name counts as a request for
+ * that object, so that a user who may read nothing else can still watch it.
  */
 export function attributesOf(route: Route, method: string, query: URLSearchParams): Attributes {
   if (route.type === 'path') {

@@ -21,9 +21,9 @@ export const isMaster = ({ groups }: User): boolean => groups.includes(MASTERS);
 const HEALTH = /^\/(healthz|livez|readyz)(\/|$)/;
 
 /**
- * With one of these somebody gets the keys of the cluster, or writes files of a machine as its root, also through links
- * that a pod has laid: and so every other right. So only administrators may, who have all rights already, whatever roles
- * say of these resources.
+ * These resources give access to the cluster's keys, or write a machine's files as root, even through links that a pod
+ * has created, and so grant every other right. Only administrators, who have all rights already, may use them, whatever
+ * roles say.
  */
 const KEYS_TO_ALL: ReadonlySet<string> = new Set(['backups', 'backupschedules', 'volumedata']);
 

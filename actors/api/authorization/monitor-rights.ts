@@ -1,4 +1,5 @@
-// A monitor has peers send requests to pods, past NetworkPolicies. Decides who may point one at other namespaces.
+// A PodMonitor or ServiceMonitor makes peers send requests to pods, bypassing NetworkPolicies. Decides who may point
+// one at other namespaces.
 
 import type { KubernetesObject } from '../../kinds/kinds.ts';
 import { sameValue } from '../../kinds/rules/field-rules.ts';

@@ -76,10 +76,10 @@ export function authorizeNode(
         'no pod of the node has a claim on it',
       );
     case 'skein.dev/leaves':
-      // The peer that is asked lets nobody but itself leave.
+      // The peer that receives the request can remove only itself.
       return own(verb === 'create', 'a node may only take itself out of the zone');
     case 'skein.dev/probes':
-      // The peer that is asked probes no other node for it.
+      // The peer that receives the request probes no other node for this user.
       return own(verb === 'create', 'a node may only have itself probed');
     default:
       return undefined;

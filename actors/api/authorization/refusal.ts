@@ -1,4 +1,4 @@
-// The 403 answer to a forbidden request, in Kubernetes' words.
+// The 403 response to a forbidden request, in Kubernetes' wording.
 
 import type { User } from '../request/api-request.ts';
 import { StatusError } from '../status.ts';

@@ -1,4 +1,5 @@
-// Decides who may approve requests for a signer, sign for it, or say whom to trust for it: a right on the signer's name.
+// Decides who may approve requests for a signer, sign for it, or attest its trust bundles: each needs a right on the
+// signer's name.
 
 import type { Requester } from '../../kinds/kind-definition.ts';
 import type { KindId, KubernetesObject, Stored } from '../../kinds/kinds.ts';

@@ -18,7 +18,7 @@ export interface ServedSubresource {
   readonly version?: string;
 }
 
-/** The schema that a user brought, as it was at a revision. */
+/** The schema of a custom kind, as it was at a revision. */
 export interface BroughtSchema {
   readonly revision: number;
   readonly written: ObjectSchema['written'];
@@ -37,7 +37,7 @@ export interface ServedResource {
   readonly subresources: readonly ServedSubresource[];
   /** Differs when objects are stored in another version than before. Absent where nothing is stored. */
   readonly storageVersionHash?: string;
-  /** Absent for kinds that every zone has. */
+  /** Absent for built-in kinds. */
   readonly brought?: BroughtSchema;
 }
 
@@ -45,7 +45,7 @@ export interface GroupVersion {
   readonly group: string;
   readonly version: string;
   readonly resources: readonly ServedResource[];
-  /** Its server, which a user brought, did not answer last time. */
+  /** The group's extension API server did not respond last time. */
   readonly isStale?: true;
 }
 

@@ -1,4 +1,4 @@
-// The catalog of the kinds that are served now. It is made anew when users bring kinds.
+// The catalog of the kinds that are served now. It is rebuilt when custom kinds change.
 
 import type { ServedKinds } from '../../kinds/served-kinds.ts';
 import type { ExtraResources } from '../extra-resources.ts';

@@ -1,4 +1,4 @@
-// Passes a write on to the home of its namespace, and answers once this zone has what came of it.
+// Forwards a write to the home zone of its namespace, and responds once this zone has mirrored the result.
 //
 //   request --> home --refused, or a dry run--> its answer
 //                    --done--> the copy here shows it --> the copy
@@ -30,14 +30,14 @@ import { guestUser } from './remote-user.ts';
 import { answeredWrite } from './write-protocol.ts';
 import type { AnsweredWrite, AskedWrite } from './write-protocol.ts';
 
-/** A home has 7 s for a write: that much its own clients wait at most. */
+/** A home zone takes up to 7 s for a write, which is the longest that its own clients wait. */
 const HOME_MS = 10_000;
-/** How long the answer waits for the copy. */
+/** How long the response waits for the write to be mirrored back. */
 const BACK_MS = 2_000;
 /** The headers on which the answer depends; the user agent names the manager of the fields. */
 const HEADERS = ['content-type', 'user-agent'];
 
-/** Throws 503 when the home is silent, and then nothing was written. */
+/** Throws 503 when the home zone is unreachable, in which case nothing was written. */
 export async function writeAtHome(
   exchange: Exchange,
   ties: Pick<Ties, 'zones' | 'open'>,
@@ -85,7 +85,7 @@ function checkHeard(
   );
 }
 
-/** The request, with the home's names for what the client has seen here. */
+/** The request, with the home zone's version and uid for the object that the client has seen here. */
 function askedOf(
   { gateway, request, route, definition, user }: Exchange,
   home: string,
@@ -114,7 +114,10 @@ function askedOf(
   };
 }
 
-/** After a home has moved, copies still name versions of the old one, until the new one has told them all. */
+/**
+ * After a home has moved, mirrored objects still name revisions of the old home zone until the new one has published
+ * them all.
+ */
 function isOfHome({ store }: Exchange['gateway'], home: string, namespace: string): boolean {
   const covered = store.view.get(coveredPrefix + home)?.value ?? '{}';
   const [term] = (JSON.parse(covered) as Record<string, readonly number[]>)[namespace] ?? [];
@@ -164,11 +167,11 @@ const whoDecides = ({ gateway, user }: Exchange, home: string): string =>
 
 interface WrittenKey {
   readonly key: string;
-  /** The home's. */
+  /** The revision in the home zone. */
   readonly revision: number;
 }
 
-/** What the home has written or deleted. A deletion is answered with a Status, an object or a list. */
+/** The objects that the home zone has written or deleted. A deletion is answered with a Status, an object or a list. */
 function writtenKeys({ route, definition }: Exchange, said: JsonObject): readonly WrittenKey[] {
   const { id: kind } = definition;
   const objects = (Array.isArray(said['items']) ? said['items'] : [said]) as KubernetesObject[];
@@ -179,7 +182,7 @@ function writtenKeys({ route, definition }: Exchange, said: JsonObject): readonl
   });
 }
 
-/** Whether it holds within `BACK_MS`, looking at each change of the copies. */
+/** Whether the condition holds within `BACK_MS`. It is checked on each change of the mirrored objects. */
 function soon({ store, clock }: Exchange['gateway'], holds: () => boolean): Promise<boolean> {
   if (holds()) return Promise.resolve(true);
   return new Promise((resolve) => {
@@ -205,7 +208,7 @@ function presentCopy(exchange: Exchange, said: JsonObject, status: number): ApiR
   const name = route.name === '' ? (metadata?.name ?? '') : route.name;
   const newest = gateway.store.view.revision();
   const copy = lookUp(exchange, definition.id, route.namespace, name, newest);
-  // Somebody has deleted it since.
+  // The object has been deleted since.
   if (copy === undefined) return json(said, status);
   const quiet = { ...exchange, warnings: [] };
   return route.subresource === 'scale'
@@ -213,7 +216,7 @@ function presentCopy(exchange: Exchange, said: JsonObject, status: number): ApiR
     : answerObject(quiet, copy, status);
 }
 
-/** The home's answer with the version, the uid and the fields that this zone shows of the object. */
+/** The home zone's response, with the object's version, uid and local fields as this zone shows them. */
 function inTermsOfCopy(exchange: Exchange, said: JsonObject): JsonObject {
   const { gateway, route, definition } = exchange;
   const { id: kind } = definition;

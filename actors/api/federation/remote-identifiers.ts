@@ -1,4 +1,5 @@
-// What a guest's request means here: it knows an object by the copy that its own zone has.
+// Translates the resourceVersion and uid in a remote user's request, who knows the object only by the mirror in their
+// own zone.
 
 import type { KindId, KubernetesObject } from '../../kinds/kinds.ts';
 import { isObject } from '../request/body.ts';
@@ -9,20 +10,20 @@ interface Said {
   readonly there: string;
 }
 
-/** Where a write comes from that another zone passed on. */
+/** The origin of a write that another zone forwarded. */
 export interface Guest {
   readonly zone: string;
-  /** What the copy is called in that zone (`here`), and the object in this one (`there`). */
+  /** The identifier of the mirrored object in that zone (`here`), and of the original in this zone (`there`). */
   readonly version?: Said | undefined;
   readonly uid?: Said | undefined;
 }
 
-/** How a version of this zone is called to a guest whose zone does not show it. */
+/** Marks a version of this zone for a remote user whose zone has not mirrored it. */
 const UNSEEN = 'unseen:';
-/** No version is called so, and no client says it. */
+/** A value that no version has and no client sends. */
 const OUTDATED = 'outdated';
 
-/** The version that the client means. One that its zone does not show any more matches none here. */
+/** The version that the client means. A version that the client's zone no longer shows matches none here. */
 export function meantVersion(guest: Guest | undefined, said: unknown): unknown {
   if (guest === undefined) return said;
   const { version } = guest;
@@ -35,7 +36,7 @@ export function meantUid(guest: Guest | undefined, said: unknown): unknown {
   return uid !== undefined && said === uid.here ? uid.there : said;
 }
 
-/** An object of this zone as a patch of the guest finds it: with the version and uid that he knows. */
+/** An object of this zone as a remote user's patch sees it: with the version and uid that they know. */
 export function asGuestSees(guest: Guest | undefined, object: KubernetesObject): KubernetesObject {
   if (guest === undefined) return object;
   const { resourceVersion = '', uid = '' } = object.metadata ?? {};
@@ -49,7 +50,7 @@ export function asGuestSees(guest: Guest | undefined, object: KubernetesObject):
   return { ...object, metadata };
 }
 
-/** What a guest wrote, once it is clear that he means `own`: with what this zone has given to that. */
+/** A remote user's object, once it is known to refer to `own`: with the values that this zone has assigned to `own`. */
 export function inOwnTerms(
   guest: Guest | undefined,
   kind: KindId,

@@ -1,4 +1,4 @@
-// What a user of another zone is called here, so that no right here is his until somebody gives it to that name.
+// Names the users of other zones, so that they have no rights here until an administrator grants rights to that name.
 
 import type { User } from '../request/api-request.ts';
 

@@ -1,4 +1,4 @@
-// Does writes that other zones pass on, as the guest that their user is here, and never passes them on again.
+// Performs the writes that other zones forward, as the remote user, and never forwards them again.
 
 import type { Ties } from '../../../mesh/index.ts';
 import { talkOver } from '../../../mesh/index.ts';

@@ -1,4 +1,5 @@
-// Waits until another zone has what a person wrote at the home of a shared namespace, so that it survives the home.
+// Waits until another zone has mirrored a user's write to a shared namespace, so that the write survives the loss of
+// the home zone.
 //
 //   written here --another zone is heard--> asked whether it has that --in time--> the answer
 //                '--none is heard, or none has it in time--> the answer, with a warning
@@ -11,15 +12,15 @@ import { sharingOf } from '../../objects/federation/charter.ts';
 import type { Sharing } from '../../objects/federation/charter.ts';
 import type { Exchange } from '../exchange.ts';
 
-/** So long an answer waits for another zone. */
+/** How long a response waits for another zone. */
 const WAIT_MS = 1_000;
 
 const answer = z.object({ has: z.boolean() });
 
-/** Programs of the cluster write again what was lost. */
+/** Programs of the cluster repeat lost writes by themselves. */
 const isPerson = ({ user }: Exchange): boolean => !user.name.startsWith('system:');
 
-/** How the written object is shared by this zone; undefined when no other zone follows it. */
+/** How this zone shares the written object; undefined when no other zone mirrors it. */
 function sharingOfWritten(
   { gateway, request, route }: Exchange,
   kind: KindId,

@@ -1,4 +1,4 @@
-// Which writes belong to another zone: those of objects in a shared namespace that is written at its home.
+// Decides which writes belong to another zone: those of objects in a shared namespace with a remote home zone.
 
 import type { Compare } from '../../../consensus/index.ts';
 import { controllerOf } from '../../kinds/meta/meta.ts';
@@ -18,8 +18,8 @@ import type { Guest } from './remote-identifiers.ts';
 const READS: ReadonlySet<Verb> = new Set<Verb>(['get', 'list', 'watch']);
 
 /**
- * How this zone shares what the request writes; undefined for reads, and for what is each zone's own. Throws 503 while
- * the namespace is given to another zone.
+ * How this zone shares what the request writes; undefined for reads, and for objects that are local to each zone.
+ * Throws 503 while the namespace is being handed over to another zone.
  */
 function sharingOfWrite(
   { store, objects }: Pick<GatewayOptions, 'objects' | 'store'>,
@@ -49,7 +49,7 @@ export function homeOfWrite(exchange: Exchange): string | undefined {
   return isOwn(exchange) ? undefined : sharing.home;
 }
 
-/** Refuses what another zone may not have written here: all but objects that this zone writes for both. Throws 403. */
+/** Refuses forwarded writes, except those of shared objects whose home zone is this zone. Throws 403. */
 export function checkGuest(gateway: GatewayOptions, route: Route, { zone }: Guest): void {
   const sharing = route.type === 'resource' ? sharingOfWrite(gateway, route) : undefined;
   if (sharing?.isHome === true && sharing.among.includes(zone)) return;
@@ -58,8 +58,8 @@ export function checkGuest(gateway: GatewayOptions, route: Route, { zone }: Gues
 }
 
 /**
- * What has to be so when a write enters the log: this zone still writes its namespace. What it wrote after it had given
- * that away would be lost. Throws 503.
+ * The comparisons that a write needs: this zone must still be the namespace's home zone. A write after a handover would
+ * be lost. Throws 503.
  */
 export function heldHome(exchange: Exchange): readonly Compare[] {
   const { view } = exchange.gateway.store;
@@ -75,7 +75,7 @@ export function heldHome(exchange: Exchange): readonly Compare[] {
   });
 }
 
-/** Whether the object is this zone's own although others of its kind are not: a controller here made it. */
+/** Whether the object is local although others of its kind are mirrored, because a controller here created it. */
 function isOwn({ gateway, definition, route, request }: Exchange): boolean {
   const { id: kind } = definition;
   const { namespace, name, verb } = route;

@@ -1,4 +1,4 @@
-// What zones say to each other about a write: the request as the client sent it, and the answer.
+// The protocol for forwarding a write between zones: the request as the client sent it, and the response.
 
 import { z } from 'zod';
 
@@ -11,11 +11,11 @@ export const askedWrite = z.object({
   method: text,
   path: text,
   query: text,
-  /** Of those of the client, what the answer depends on. */
+  /** The client's headers on which the response depends. */
   headers: z.record(text, text),
   body: z.custom<Uint8Array>((value) => value instanceof Uint8Array),
   user: z.object({ name: text, groups: z.array(text).max(LIST_LIMIT) }),
-  /** The version of the copy in the zone that asks, and the home's version that it shows. */
+  /** The version of the mirrored object in the requesting zone, and the home zone's version that it shows. */
   version: said.optional(),
   /** The same for the uid, where that differs. */
   uid: said.optional(),

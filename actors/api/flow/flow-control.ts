@@ -13,7 +13,7 @@ import type { LevelLimits } from './level-limits.ts';
 /** A request that waits longer than this is refused and may be repeated. */
 const WAIT_MS = 10_000;
 
-/** The limits of a level that does not exist any more, for those that are still in it. */
+/** The limits of a deleted priority level, for the requests that are still in it. */
 const GONE = { seats: 1, lends: 0, borrows: 0, lineLimit: 0, waitingLimit: 0 } as const;
 
 interface Ticket {

@@ -6,8 +6,8 @@ import type { PriorityLevelConfiguration } from 'kubernetes-types/flowcontrol/v1
 const SEATS = 600;
 
 /**
- * The seats of a level without a limit. Only what exceeds them waits, so that a script of an administrator that runs
- * wild delays itself and nobody else.
+ * The seats of a level without a limit. Only requests beyond them wait, so that an administrator's runaway script
+ * delays only itself.
  */
 const EXEMPT_SEATS = 300;
 
@@ -20,7 +20,9 @@ export interface LevelLimits {
   /** How many of its free seats other levels may use, and how many of theirs it may. */
   readonly lends: number;
   readonly borrows: number;
-  /** How many requests of one flow may wait, and of all. None where the level refuses what has no seat. */
+  /**
+   * How many requests of one flow may wait, and of all flows. Zero for a level that rejects requests without a seat.
+   */
   readonly lineLimit: number;
   readonly waitingLimit: number;
 }

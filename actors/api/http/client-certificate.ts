@@ -9,13 +9,13 @@ import type { User } from '../request/api-request.ts';
 export interface ClientAuthorities {
   /** Their certificates identify users of this zone. */
   readonly clientAuthority: string;
-  /** The authorities of other zones, by zone. Their users have names of their own here. Default: none. */
+  /** The certificate authorities of other zones, by zone. Their users get prefixed names here. Default: none. */
   readonly guestAuthorities?: ReadonlyMap<string, string>;
 }
 
 /**
- * All whose certificates are accepted. An authority of another zone that could pass for this zone's, by name and without
- * an id of its key, would lock users out here, so it is not. `own` is a certificate of this zone.
+ * All authorities whose certificates are accepted. Another zone's authority is left out if it could pass for this
+ * zone's, by having its name and no key id, because it would lock users out here. `own` is a certificate of this zone.
  */
 export function acceptedAuthorities(authorities: ClientAuthorities, own: string): string {
   const { clientAuthority, guestAuthorities = new Map<string, string>() } = authorities;
@@ -30,7 +30,7 @@ const listed = (value: string | readonly string[] | undefined): readonly string[
 
 interface Shown {
   readonly user: User;
-  /** The common name of the authority; empty for one of another zone. */
+  /** The common name of the authority; empty for another zone's authority. */
   readonly issuer: string;
 }
 

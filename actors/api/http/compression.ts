@@ -28,7 +28,7 @@ export function acceptsGzip(header: string | undefined): boolean {
 
 /**
  * Sends a body in chunks, no faster than the client reads. Resolves when everything is sent or the client is gone.
- * Rejects with errors of the chunks, and before the headers are sent if there is no room for a long answer.
+ * Rejects with errors of the chunks, and before the headers are sent if the send budget allows no long response.
  */
 export async function sendBody(
   { request, response }: ServerMessage,

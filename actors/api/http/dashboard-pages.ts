@@ -1,4 +1,5 @@
-// The files of the dashboard. Anybody may load them: what they show is asked of the API, with the rights of who looks.
+// Serves the files of the dashboard. Anyone may load them: the data that they show comes from the API, with the
+// viewer's rights.
 
 import { createHash } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
@@ -16,7 +17,10 @@ const FILES: Readonly<Record<string, { readonly name: string; readonly type: str
   'icon.svg': { name: 'icon.svg', type: 'image/svg+xml' },
 };
 
-/** Nothing comes from elsewhere or goes there, no text becomes markup, and no other page may frame this one. */
+/**
+ * The Content-Security-Policy: nothing is loaded from or sent to other origins, no text becomes markup, and no other
+ * page may frame this one.
+ */
 const POLICY = [
   "default-src 'none'",
   ...['script', 'style', 'connect', 'img'].map((kind) => `${kind}-src 'self'`),
@@ -47,7 +51,7 @@ export type DashboardPages = (
   request: Pick<ApiRequest, 'method' | 'path' | 'headers'>,
 ) => ApiResponse | undefined;
 
-/** `read` gives a file of the package. Each is read when somebody asks for it first. */
+/** `read` returns a file of the package. Each file is read on its first request. */
 export function createDashboardPages(read: (name: string) => string): DashboardPages {
   const kept = new Map<string, Kept>();
   const load = (name: string): Kept => {

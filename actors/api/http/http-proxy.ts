@@ -1,4 +1,4 @@
-// Proxies an HTTP request to a pod or an API server of a user, with streamed bodies and upgrades.
+// Proxies an HTTP request to a pod or an extension API server, with streamed bodies and upgrades.
 
 import { request as askHttp } from 'node:http';
 import type {
@@ -80,7 +80,7 @@ const isFramed = (message: IncomingMessage | Http2ServerRequest): boolean =>
     ? !message.stream.endAfterHeaders && message.headers['content-length'] === undefined
     : message.headers['transfer-encoding'] !== undefined;
 
-/** Headers that say who asks. An API server believes them, so that they never come from a client. */
+/** Headers that identify the user. An extension API server trusts them, so they must never come from a client. */
 const IDENTITY = /^(x-remote-|impersonate-)/;
 
 function requestHeaders(

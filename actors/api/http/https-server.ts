@@ -66,7 +66,7 @@ export interface ApiServerOptions {
   readonly log: Logger;
   /** A warning for clients with a certificate of the authority with this common name. */
   readonly warningFor?: (issuer: string) => string | undefined;
-  /** Where connections go whose client names another zone. Default: there are no other zones. */
+  /** Where to proxy connections whose client names another zone. Default: there are no other zones. */
   readonly zones?: OtherZones;
   /**
    * The memory of this process, of which a part may hold unsent data for slow clients. Default: all that is available.

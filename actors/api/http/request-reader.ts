@@ -1,4 +1,4 @@
-// Converts Node's HTTP request to the gateway's: path, headers, and a body of bounded size.
+// Converts Node's HTTP request to the API server's: path, headers, and a body of bounded size.
 
 import type { IncomingMessage } from 'node:http';
 import type { Http2ServerRequest } from 'node:http2';
@@ -69,7 +69,7 @@ async function collectBody(
 const single = (value: string | string[] | undefined): string | undefined =>
   Array.isArray(value) ? value[0] : value;
 
-/** Converts a request for the gateway, which reads the body when it needs it. */
+/** Converts a request for the API server, which reads the body when it needs it. */
 export type ReadRequest = (message: Incoming) => ApiRequest;
 
 export const createRequestReader =

@@ -1,4 +1,4 @@
-// Writes the gateway's answer to Node's HTTP response.
+// Writes the API server's response to Node's HTTP response.
 
 import type { ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream/promises';
@@ -86,8 +86,8 @@ export interface Sending {
 }
 
 /**
- * Sends the answer. Resolves when it is complete or the client is gone. Rejects with a StatusError, before anything is
- * sent, if there is no room for it. `onStop` gets a function that ends a watch or log early.
+ * Sends the response. Resolves when it is complete or the client is gone. Rejects with a StatusError, before anything
+ * is sent, if the send budget is exhausted. `onStop` gets a function that ends a watch or log early.
  */
 export async function writeResponse(
   message: ServerMessage,

@@ -28,7 +28,7 @@ export interface SendingRoom {
   readonly watchBytes: () => number;
 }
 
-/** The memory limit of this process's control group, or else the machine's memory. */
+/** The memory limit of this process's cgroup, or else the machine's memory. */
 function memoryThereIs(): number {
   const limit = process.constrainedMemory();
   return limit > 0 ? Math.min(limit, totalmem()) : totalmem();

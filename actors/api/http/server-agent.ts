@@ -1,4 +1,4 @@
-// Keeps connections to API servers of users for further requests, since each new one costs a TLS handshake.
+// Keeps connections to extension API servers alive for further requests, since each new one costs a TLS handshake.
 
 import { Agent } from 'node:http';
 import type { ClientRequestArgs } from 'node:http';
@@ -7,14 +7,14 @@ import { asSkeinError } from '../../../runtime/index.ts';
 import { secured } from '../../objects/routing/services/service-client.ts';
 import type { ProxyTarget } from '../request/api-request.ts';
 
-/** Such servers close what is idle after 90 s, so that this peer is always first. */
+/** Such servers close idle connections after 90 s, so this peer always closes first. */
 const IDLE_MS = 30_000;
 /** The most idle connections to one pod. */
 const IDLE_LIMIT = 16;
 
 type Server = NonNullable<ProxyTarget['server']>;
 
-/** What a request says beside Node's own options. */
+/** A request's options in addition to Node's own. */
 export interface ServerOptions extends ClientRequestArgs {
   readonly dial: ProxyTarget['dial'];
   readonly server: Server;

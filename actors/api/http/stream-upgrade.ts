@@ -1,4 +1,4 @@
-// Upgrades a request for exec, attach or port-forward to a WebSocket or a SPDY session, once the gateway allows it.
+// Upgrades a request for exec, attach or port-forward to a WebSocket or a SPDY session, once the API server allows it.
 
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';

@@ -1,4 +1,5 @@
-// Leads TLS connections for another zone's API there, unopened. All others go to this peer's own TLS server.
+// SNI passthrough: proxies TLS connections for another zone's API to that zone, without terminating them. All others go
+// to this peer's own TLS server.
 //
 //   connection --no other zones--> TLS server
 //              --hello names this zone, a host, or nothing--> the same, with the bytes that were looked at
@@ -12,7 +13,7 @@ import { zoneNamed } from '../../objects/federation/server-names.ts';
 import { readHello } from './client-hello.ts';
 
 export interface OtherZones {
-  /** While there are none, connections are not looked at. */
+  /** The names of the other zones. While there are none, connections are not inspected. */
   readonly names: () => readonly string[];
   /** Connects to the API of that zone. */
   readonly open: (zone: string) => Promise<Result<Duplex>>;
@@ -29,7 +30,7 @@ export interface LeadingOptions {
 /** The fatal alert `internal_error` (RFC 8446 section 6.2), for a client whose zone cannot be reached. */
 const ALERT = Buffer.from([21, 3, 3, 0, 2, 2, 80]);
 
-/** Returns a function that closes the connections that were led on. */
+/** Returns a function that closes the proxied connections. */
 export function leadToZones(server: Server, options: LeadingOptions): () => void {
   const { zones, clock, log, helloMs } = options;
   const ledOn = new Set<Socket>();

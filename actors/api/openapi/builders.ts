@@ -70,13 +70,16 @@ export interface Piece {
 
 /** A way to write OpenAPI v2, which has everything in one document. */
 export interface FormV2 {
-  /** `isBrought`: whether these are kinds of users. What they share with others is in the piece of those. */
+  /**
+   * `isBrought` says whether these are custom kinds. The definitions that they share with built-in kinds are in the
+   * built-in piece.
+   */
   readonly piece: (
     catalog: readonly GroupVersion[],
     isBrought: boolean,
     pace: Pace,
   ) => Promise<Piece>;
-  /** The part of an API server of a user, as that one wrote it. */
+  /** The part of an extension API server, as that server wrote it. */
   readonly foreign: (contents: ForeignContents, pace: Pace) => Promise<Piece>;
   readonly whole: (version: string, pieces: readonly Piece[]) => Document;
 }

@@ -14,7 +14,7 @@ import { definitionSchema, listSchema, referencesOf, SCALAR_SCHEMAS } from './sc
 /** A named part of a document, built when it is needed. */
 export interface Entry<T> {
   readonly name: string;
-  /** Whether a user brought it. */
+  /** Whether the entry belongs to a custom kind. */
   readonly isBrought: boolean;
   readonly make: () => T;
 }

@@ -1,5 +1,5 @@
-// The schemas of users' kinds as OpenAPI publishes them: with what all objects have, and in v2 without what v2 cannot
-// say.
+// The schemas of custom kinds as OpenAPI publishes them: with the fields that all objects have, and in v2 without what
+// v2 cannot express.
 
 import { isResource } from '../../kinds/custom/structural-schema.ts';
 import type { WrittenSchema } from '../../kinds/custom/structural-schema.ts';
@@ -27,8 +27,8 @@ const isFree = (schema: WrittenSchema): boolean =>
   schema['x-kubernetes-preserve-unknown-fields'] === true;
 
 /**
- * v2 has no alternatives and no nulls. Where fields may be unknown or null, clients that check objects by it must be told
- * nothing, or they refuse what is right.
+ * v2 has no alternatives and no nulls. Where fields may be unknown or null, the schema must be left open, or validating
+ * clients would refuse valid objects.
  */
 function inV2(schema: WrittenSchema): WrittenSchema {
   const { allOf: _all, anyOf: _any, oneOf: _one, not: _not, nullable, ...rest } = schema;
@@ -80,7 +80,7 @@ export function broughtSchema(
   kind: GroupVersionKind,
 ): JsonObject {
   const named = { 'x-kubernetes-group-version-kind': [kind] };
-  // Clients would take the fields of all objects for the only ones.
+  // Clients would assume that the common fields are the only ones.
   if (dialect === 'v2' && isFree(written)) return { type: 'object', ...named };
   return { ...published(dialect, written, true), ...named };
 }

@@ -27,7 +27,9 @@ export function publishedName(type: string): string | undefined {
   return `${group!.split('.').toReversed().join('.')}.${name}`;
 }
 
-/** The name of a kind's definition, even if its schema is unknown. Those of users have their whole group in it. */
+/**
+ * The name of a kind's definition, even if its schema is unknown. The names of custom kinds include their whole group.
+ */
 export function definitionOf(
   { group, version, kind }: GroupVersionKind,
   isBrought = group === SKEIN_GROUP,

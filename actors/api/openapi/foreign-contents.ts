@@ -25,7 +25,7 @@ function eachReference(value: unknown, visit: (reference: string) => void): void
   }
 }
 
-/** Parameters that several operations share are written out, as here nobody else knows them. */
+/** Parameters that several operations share are inlined, because the merged document does not define them. */
 function withParameters(value: unknown, shared: JsonObject): unknown {
   if (Array.isArray(value)) return value.map((one) => withParameters(one, shared));
   if (!isObject(value)) return value;
@@ -72,7 +72,7 @@ export function foreignContents(
     const value = all[name];
     return isObject(value) ? [{ name, value }] : [];
   });
-  // One reference that leads nowhere would spoil the whole document for old clients.
+  // One dangling reference would break the whole document for old clients.
   return definitions.length === wanted.size ? { paths, definitions } : undefined;
 }
 

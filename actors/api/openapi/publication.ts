@@ -1,4 +1,4 @@
-// Serves /openapi/v2 and /openapi/v3/…: documents are built in small steps when first asked for, and kept.
+// Serves /openapi/v2 and /openapi/v3/…: documents are built in small steps on first request, and cached.
 
 import type { Clock } from '../../../runtime/index.ts';
 import { createBoundedCache } from '../../values/bounded-cache.ts';
@@ -19,7 +19,7 @@ import { createPace } from '../pace.ts';
 
 export interface PublicationOptions {
   readonly catalog: PresentCatalog;
-  /** What API servers of users offer, some of them with a document of their own. */
+  /** The groups of extension API servers, some of which have their own document. */
   readonly offers?: () => readonly ExtensionEntry[];
   /** The version of this program. */
   readonly version: string;
@@ -67,7 +67,7 @@ function answerDocument(
     : { type: 'bytes', status: 200, headers: all, bytes };
 }
 
-/** What kinds of users take of the peer's memory, once somebody asked for their documents. */
+/** The memory limit for the cached documents of custom kinds. */
 const BROUGHT_LIMIT_BYTES = 16 * 1024 * 1024;
 
 const isBrought = ({ resources }: GroupVersion): boolean =>
@@ -82,7 +82,7 @@ interface Kept<T> {
   readonly set: (key: string, value: T) => void;
 }
 
-/** Builds things once. Who asks while one is being built waits for it. */
+/** Builds each item once. Concurrent requests wait for the same build. */
 function createWorkshop<T>(kept: Kept<T>): (key: string, build: () => Promise<T>) => Promise<T> {
   const underway = new Map<string, Promise<T>>();
   return async (key, build) => {
@@ -104,7 +104,7 @@ function createWorkshop<T>(kept: Kept<T>): (key: string, build: () => Promise<T>
 export function createPublication(options: PublicationOptions): Publication {
   const { catalog, version, clock } = options;
   const pace = createPace(clock);
-  // The kinds that every zone has stay as they are, and all clients ask for them.
+  // Built-in kinds never change, and all clients ask for them.
   const document = createWorkshop(new Map<string, Document>());
   const piece = createWorkshop(new Map<string, Piece>());
   const broughtDocument = createWorkshop(

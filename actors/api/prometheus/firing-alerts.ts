@@ -1,4 +1,4 @@
-// The alerts that fire, as Prometheus tells them. They are those of `skein alerts`: there are no others.
+// The firing alerts, in the format of Prometheus' API. They are the alerts of `skein alerts`; there are no others.
 
 import type { Authorizer } from '../authorization/attributes.ts';
 import type { ExtraRequest, ExtraResources } from '../extra-resources.ts';
@@ -24,7 +24,7 @@ export interface AlertParts {
   readonly authorize: Authorizer;
 }
 
-/** Only those texts that are there. */
+/** Keeps only the strings that are present. */
 const texts = (pairs: Readonly<Record<string, unknown>>): Readonly<Record<string, string>> =>
   Object.fromEntries(
     Object.entries(pairs).filter(
@@ -50,7 +50,7 @@ function alertOf(object: JsonObject): FiringAlert {
   };
 }
 
-/** Those in the namespaces whose alerts the user may list. */
+/** The firing alerts in the namespaces whose alerts the user may list. */
 export async function firingAlerts(
   { extras, view, authorize }: AlertParts,
   user: User,

@@ -1,4 +1,4 @@
-// Prometheus' API below /prometheus, so that Grafana and promtool ask this peer as if it were one.
+// Prometheus' HTTP API below /prometheus, so that Grafana and promtool can query this peer like a Prometheus server.
 
 import { Readable as Stream } from 'node:stream';
 import { sorted } from '../../promql/evaluation/sorting.ts';
@@ -35,16 +35,16 @@ import {
 import { readableSeries, type Readable } from './readable-series.ts';
 
 const API = 'api/v1/';
-/** What `promtool check` asks for. A peer that answers at all answers questions too. */
+/** The health endpoints that `promtool check` uses. A peer that responds at all can also run queries. */
 const HEALTH = ['-/healthy', '-/ready'];
 const JSON_TYPE = { 'content-type': 'application/json' };
 const TEXT_TYPE = { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' };
 
-/** The release whose API this is. Grafana offers what it knows of that one. */
+/** The Prometheus release whose API this implements. Grafana offers the features that it knows for that release. */
 const LIKE_VERSION = '3.0.0';
 
 const SLOTS = { what: 'queries', slots: 20, slotsPerUser: 10 };
-/** Those of each API server. */
+/** The query slots of each API server. */
 const slotsOf = new WeakMap<LeafSource, TakeSlot>();
 
 interface Asked {
@@ -106,7 +106,7 @@ function answered(asked: Asked, steps: Steps): Promise<ApiResponse> {
   });
 }
 
-/** What `match[]` selects of what may be read. Without any it is all of that. */
+/** The readable series that `match[]` selects. Without `match[]`, all readable series. */
 function selectorsOf({ form, readable }: Asked): readonly (readonly Matcher[])[] {
   const given = parseSelectors(form.getAll('match[]'));
   const wanted = given.length === 0 ? [[]] : given;
@@ -169,7 +169,7 @@ const alertsOf = ({ options, user }: Asked): ReturnType<typeof firingAlerts> =>
     user,
   );
 
-/** The rules that have found something: all others are part of the program. */
+/** Lists only the alert rules that are firing: all others are built into the program. */
 async function rules(asked: Asked): Promise<ApiResponse> {
   const alerts = await alertsOf(asked);
   const nameOf = ({ labels }: FiringAlert): string => labels['alertname'] ?? '';
@@ -206,7 +206,7 @@ const answers: Readonly<Record<string, (asked: Asked) => ApiResponse | Promise<A
   metadata,
   rules,
   alerts: async (asked) => success({ alerts: await alertsOf(asked) }),
-  // Examples beside samples are not kept.
+  // Exemplars are not stored.
   query_exemplars: () => success([]),
   'status/buildinfo': ({ options }) =>
     success({
@@ -219,7 +219,7 @@ const answers: Readonly<Record<string, (asked: Asked) => ApiResponse | Promise<A
     }),
 };
 
-/** `label/job/values`. Names with letters that are not plain come as `U__my_2e_label`. */
+/** `label/job/values`. Names with special characters arrive escaped, as `U__my_2e_label`. */
 const LABEL = /^label\/([^/]+)\/values$/;
 
 function decoded(segment: string): string {
@@ -240,7 +240,7 @@ function labelName(segment: string): string {
     );
 }
 
-/** The newest values, for a Prometheus that keeps them elsewhere or longer. */
+/** Prometheus federation: the newest values, for a Prometheus server that stores them elsewhere or longer. */
 function federated(asked: Asked): ApiResponse {
   const selectors = selectorsOf(asked);
   const lines = selectors.length === 0 ? [] : asked.source.newest(selectors, asked.charged);
@@ -259,7 +259,7 @@ async function answerAt(asked: Asked, path: string): Promise<ApiResponse> {
   return answers[place]!(asked);
 }
 
-/** Answers a path below /prometheus. Everybody may ask, and learns of what the other rights let them read. */
+/** Serves a path below /prometheus. Any user may query, and sees only what their other rights let them read. */
 export async function answerPrometheus(
   options: GatewayOptions,
   request: ApiRequest,

@@ -1,4 +1,4 @@
-// Where Prometheus' API is.
+// The path of the Prometheus API.
 
 export const PROMETHEUS_ROOT = '/prometheus/';
 

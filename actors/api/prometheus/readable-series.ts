@@ -1,4 +1,4 @@
-// Which series somebody may read. What is left out here is never asked for, so that not even its number is known.
+// Which series a user may read. Other series are never queried, so that not even their number is revealed.
 //
 //   series with a namespace    `get` on `pods` of metrics.k8s.io there; in all, for those of a namespace that is gone
 //   other series of machines   `get` on `nodes` of metrics.k8s.io
@@ -10,7 +10,7 @@ import type { Matcher } from '../../promql/matchers.ts';
 import type { Authorizer } from '../authorization/attributes.ts';
 import type { User } from '../request/api-request.ts';
 
-/** The job of what a peer says of itself. */
+/** The `job` label of a peer's own metrics. */
 const PEERS = 'apiserver';
 
 const is = (label: string, operator: Matcher['operator'], value: string): Matcher => ({

@@ -1,4 +1,4 @@
-// Answers as Prometheus' API writes them: series by series, so that a long answer blocks nobody.
+// Formats query results as Prometheus' API does: series by series, so that a long result blocks no other work.
 
 import { labelPairs, type Labels } from '../../promql/labels.ts';
 import { NO_VALUE, type Missing, type Steps } from '../../promql/leaf.ts';
@@ -61,14 +61,14 @@ function written(value: AnswerValue, { startMs, stepMs }: Steps): Written {
   }
 }
 
-/** What an answer says besides, if there is anything. */
+/** The warnings and infos of a result, if there are any. */
 function notesText(warnings: readonly string[], infos: readonly string[] = []): string {
   const text = (name: string, notes: readonly string[]): string =>
     notes.length === 0 ? '' : `,"${name}":${JSON.stringify(notes)}`;
   return text('warnings', warnings) + text('infos', infos);
 }
 
-/** The answer in pieces. `limit` cuts the series, which the warnings then say. */
+/** The result in chunks. `limit` truncates the series, which adds a warning. */
 export function* answerPieces(answer: Answer, steps: Steps, limit: number): Generator<Uint8Array> {
   const { type, parts } = written(answer.value, steps);
   const isList = type === 'vector' || type === 'matrix';

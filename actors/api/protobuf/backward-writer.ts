@@ -1,4 +1,5 @@
-// Writes protobuf from its end to its beginning: when a length is due, what it counts is written already.
+// Writes protobuf backwards, from its end to its beginning, so that a field's content is written before its length is
+// needed.
 
 /** Bytes that grow towards their beginning. */
 export interface Backward {
@@ -17,7 +18,10 @@ export const writtenBytes = ({ bytes, start }: Backward): number => bytes.length
 /** Enough for most objects. Longer ones make it grow, and what has grown is not kept. */
 const usual = Buffer.allocUnsafe(64 * 1024);
 
-/** What `write` writes. It runs to its end without a pause, so all of them share the room; it may not call this. */
+/**
+ * Returns the bytes that `write` writes. It runs without a pause, so all calls share one buffer; `write` must not call
+ * this function.
+ */
 export function written(write: (out: Backward) => void): Uint8Array {
   const out = { bytes: usual, start: usual.length };
   write(out);

@@ -1,8 +1,8 @@
-// Keeps encoded objects, so that lists and watches in protobuf do not encode each object again.
+// Caches encoded objects, so that lists and watches in protobuf do not encode each object again.
 
 import { createBoundedCache } from '../../values/bounded-cache.ts';
 
-/** The most bytes, and the part of the memory. Nothing is kept until a client asks for protobuf. */
+/** The cache's limit in bytes, and as a fraction of memory. Nothing is cached until a client asks for protobuf. */
 const KEPT_BYTES_LIMIT = 64 * 1024 * 1024;
 const KEPT_PART = 1 / 32;
 
@@ -15,8 +15,8 @@ interface KeptItem {
 }
 
 /**
- * Returns what is kept under a key for this revision, or else what `encode` makes. An object in its stored form has its
- * store key, and any other form of it a longer one.
+ * Returns the cached item for this key and revision, or else the result of `encode`. An object in its stored form uses
+ * its store key, and any other form of it a longer key.
  */
 export type KeptItems = (key: string, revision: number, encode: () => Uint8Array) => Uint8Array;
 
@@ -29,7 +29,7 @@ export function createKeptItems(memoryBytes = Infinity): KeptItems {
     const known = items.get(key);
     if (known?.revision === revision) return known.item;
     const item = encode();
-    // Whoever still reads an old revision does not displace the newest.
+    // A reader of an old revision does not displace the newest one.
     if (known === undefined || known.revision < revision) items.set(key, { revision, item });
     return item;
   };

@@ -1,4 +1,4 @@
-// A list in protobuf: a frame around items that are encoded once, and kept for the next list or watch.
+// A list in protobuf: a frame around items that are encoded once, and cached for the next list or watch.
 
 import type { KeyValue } from '../../../consensus/index.ts';
 import type { Exchange } from '../exchange.ts';
@@ -11,8 +11,8 @@ import type { ApiResponse } from '../request/api-request.ts';
 import { mapped } from './mapped.ts';
 
 /**
- * Encodes all items for their length first. Items of a list that is longer than what is kept are encoded again while it
- * is sent, so that no list needs much memory.
+ * Encodes all items first, for their total length. If the list is larger than the cache, its items are encoded again
+ * while it is sent, so that no list needs much memory.
  */
 export async function encodedList(
   exchange: Exchange,

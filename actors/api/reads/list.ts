@@ -169,7 +169,9 @@ async function readPage(exchange: Exchange, selection: Selection): Promise<Page>
 const textAsServed = ({ form, names, definedAt = 0 }: ServedKind, text: KeyValue) =>
   form === undefined && text.modRevision >= definedAt ? objectText(names, text) : undefined;
 
-/** Those that a server had to convert into the version of this list. Throws 500 when it fails. */
+/**
+ * The items that a conversion webhook had to convert to the version of this list. Throws 500 when the webhook fails.
+ */
 async function convertedItems(
   exchange: Exchange,
   texts: readonly KeyValue[],
@@ -182,7 +184,10 @@ async function convertedItems(
   return new Map(other.map((text, i) => [text, converted[i]!]));
 }
 
-/** Those whose stored version does not tell whether they are selected, in the asked one. Throws 500. */
+/**
+ * The items whose stored version does not show whether they are selected, converted to the requested version. Throws
+ * 500.
+ */
 const shownForSelection = async (
   exchange: Exchange,
   { needsAskedVersion }: Selection,

@@ -17,9 +17,9 @@ export interface ProxyTarget {
   readonly path: string;
   /** The path before that, for redirects. */
   readonly base: string;
-  /** For the API server of a user: how both sides prove who they are, and the headers that say who asks. */
+  /** For an extension API server: the TLS settings of both sides, and the headers that identify the user. */
   readonly server?: {
-    /** The same for requests that may use one connection after the other. */
+    /** Equal for requests that may reuse the same connection. */
     readonly key: string;
     readonly tls: ServiceTls;
     readonly identity: Readonly<Record<string, string | string[]>>;
@@ -48,7 +48,7 @@ export interface ApiRequest {
   readonly certificateExpiredAt?: string | undefined;
   /** The address that it came from, as far as known. */
   readonly from?: string | undefined;
-  /** The zone that passed the request on, if one did. */
+  /** The zone that forwarded the request, if any. */
   readonly guest?: Guest;
 }
 

@@ -1,4 +1,4 @@
-// Finds whole numbers in a JSON text that come back otherwise once JavaScript has parsed and written them.
+// Finds integers in a JSON text that change when JavaScript parses and serialises them.
 
 import { endOfString } from './duplicate-fields.ts';
 

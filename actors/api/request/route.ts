@@ -28,7 +28,7 @@ export interface ResourceRoute {
   readonly verb: Verb;
   /** For the subresource proxy: the rest of the path as it was sent; '' for none. */
   readonly proxyPath?: string;
-  /** More follows after the subresource, which only API servers of users understand. */
+  /** The path continues after the subresource, which only extension API servers understand. */
   readonly isDeep?: true;
 }
 

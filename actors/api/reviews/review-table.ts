@@ -1,4 +1,4 @@
-// The review kinds that are served. A review is a question that is posted, answered and not stored.
+// The review kinds that are served. A review is posted and answered, but not stored.
 
 import type { ServedResource } from '../discovery/catalog.ts';
 import type { ResourceRoute } from '../request/route.ts';

@@ -1,4 +1,4 @@
-// Lets webhooks and policies see a connection to a pod or a Service before it is made.
+// Runs admission webhooks and policies on a connection to a pod or a Service before it is made.
 
 import type { Exchange } from '../exchange.ts';
 import type { JsonObject } from '../request/json-object.ts';
@@ -13,7 +13,7 @@ const KINDS: Readonly<Record<string, string>> = {
 };
 const FLAGS = ['stdin', 'stdout', 'stderr', 'tty'];
 
-/** As Kubernetes writes them, without what is not asked for. */
+/** The options as Kubernetes writes them, without those that were not requested. */
 function optionsOf({ request: { query }, route }: Exchange): JsonObject {
   // All else in the query of a proxy is meant for the target.
   if (route.proxyPath !== undefined) return route.proxyPath === '' ? {} : { path: route.proxyPath };
@@ -27,7 +27,7 @@ function optionsOf({ request: { query }, route }: Exchange): JsonObject {
   };
 }
 
-/** The request with what they change in it. Throws their refusal. */
+/** The request after mutation by webhooks and policies. Throws their refusal. */
 export async function admitConnection(exchange: Exchange): Promise<Exchange> {
   const { request, route, definition } = exchange;
   const kind = KINDS[route.subresource] ?? `${definition.names.kind}ProxyOptions`;

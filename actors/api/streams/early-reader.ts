@@ -10,10 +10,10 @@ import type { ChannelProtocol } from './channel-protocol.ts';
 
 const FIRST_CAREFUL_MINOR = 34;
 
-/** The time after its answer to the ping, in which a busy machine gets round to the client's other thread. */
+/** The wait after the client's pong, in which a busy machine gets to run the client's other thread. */
 export const SETTLING_MS = 100;
 
-/** A client that answers no ping is none of those, and gets its output after this time. */
+/** A client that answers no ping is not one of the affected clients, and gets its output after this time. */
 export const PONG_WAIT_MS = 2_000;
 
 /** client-go speaks only v5 and always sends a name, but only kubectl's name tells its version. */

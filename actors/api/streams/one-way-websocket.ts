@@ -7,7 +7,7 @@ import { bytesOfEvent } from '../watch/wire.ts';
 import { CLOSE, sendAll } from './channel-socket.ts';
 import { cannotAgree, offersOf, upgradeRequired } from './stream-transport.ts';
 
-/** An answer that continues until someone ends it. */
+/** A streaming response, which continues until one side ends it. */
 export type Told = Extract<ApiResponse, { type: 'stream' | 'watch' }>;
 
 /** The names of the message formats that clients may request. Clients that name none get bytes. */

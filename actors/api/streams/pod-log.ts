@@ -34,7 +34,7 @@ export function containerName(pod: Readonly<Pod>, asked: string): string {
   );
 }
 
-/** Why a container has no log yet, in the words by which clients know that they should ask again. */
+/** Why a container has no log yet, in the wording by which clients know that they should retry. */
 export function whyWaiting({ metadata, status }: Readonly<Pod>, container: string) {
   const found = [
     ...(status?.containerStatuses ?? []),

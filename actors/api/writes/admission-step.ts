@@ -1,4 +1,4 @@
-// Lets webhooks and policies see what a request would write, before it is committed.
+// The admission step of a write: runs webhooks and policies on what a request would write, before it is committed.
 //
 //   make or decide --> anybody concerned? --no--> committed
 //                          | yes: with the newest data
@@ -30,7 +30,7 @@ const OPTIONS = {
 const errorOf = ({ code, reason, message, details }: Refusal): StatusError =>
   new StatusError(code, reason, message, details);
 
-/** Throws what is a refusal, and returns the rest. */
+/** Throws a refusal, and returns anything else. */
 function unrefused<T extends object | undefined>(answer: T | Refusal): T {
   if (answer !== undefined && isRefusal(answer)) throw errorOf(answer);
   return answer;
@@ -52,7 +52,7 @@ function optionsOf({ route, request }: Exchange): object {
   };
 }
 
-/** The moment until which a request may wait for webhooks, in all its tries. */
+/** The deadline for a request's webhook calls, across all its attempts. */
 export const askingEnd = ({ gateway }: Exchange): number =>
   gateway.clock.monotonicMs() + ADMISSION_MS;
 
@@ -88,11 +88,11 @@ function requestOf(exchange: Exchange, asked: Asked): AdmissionRequest {
   };
 }
 
-/** Whether anybody may want to see writes of this kind. */
+/** Whether any webhook or policy could match writes of this kind. */
 export const mayConcernOthers = ({ gateway, definition, route }: Exchange): boolean =>
   gateway.admission.isNeeded(definition.id, route.namespace);
 
-/** Whether a webhook or a policy wants to see this. */
+/** Whether a webhook or a policy matches this write. */
 export const concernsOthers = (exchange: Exchange, asked: Asked): boolean =>
   exchange.gateway.admission.concerns(requestOf(exchange, asked));
 
@@ -111,7 +111,10 @@ export async function askOthers(
   return object;
 }
 
-/** Asks about what is no object of the kind, such as a Binding or the options of an exec. May change it. */
+/**
+ * Runs admission on something that is not an object of the kind, such as a Binding or the options of an exec. May
+ * mutate it.
+ */
 export async function askAbout(
   exchange: Exchange,
   operation: 'CONNECT' | 'CREATE',
@@ -134,14 +137,14 @@ export async function askAbout(
   return (await askOthers(exchange, asked, same, same)) as JsonObject;
 }
 
-/** An object that may break rules, with the error that says so. */
+/** An object that may be invalid, with its validation error. */
 export interface Draft {
   readonly object: KubernetesObject;
   readonly error?: StatusError;
 }
 
 /**
- * Makes an object. Where webhooks or policies exist, one that breaks rules is a draft: they may add what is missing.
+ * Builds an object. If webhooks or policies exist, an invalid object is a draft, because they may add what is missing.
  */
 export function draft(exchange: Exchange, make: (exchange: Exchange) => KubernetesObject): Draft {
   try {

@@ -35,7 +35,7 @@ export interface Seen {
     readonly shown: (object: KubernetesObject) => KubernetesObject;
     readonly taken: (other: KubernetesObject, object: KubernetesObject) => KubernetesObject;
   };
-  /** Prepares the object again that they have changed. */
+  /** Prepares the object again after they have mutated it. */
   readonly again?: (
     exchange: Exchange,
     changed: KubernetesObject,
@@ -125,7 +125,7 @@ async function writeChange(
   return revision === undefined ? undefined : { object: at(next, revision), removed };
 }
 
-/** A resized pod is held to the limits of its namespace, and counts anew in its quotas. Throws 403. */
+/** A resized pod must meet the limits of its namespace, and is counted again in its quotas. Throws 403. */
 function growthCharges(
   exchange: Exchange,
   before: KubernetesObject,

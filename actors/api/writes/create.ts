@@ -166,7 +166,7 @@ async function tryCreate(
   return revision === undefined ? undefined : at(object, revision);
 }
 
-/** Whether a newer state of this peer could allow it: its roles, and the definition of a user's kind. */
+/** Whether newer data on this peer could allow the request: its roles, and the definition of a custom kind. */
 const mayBeOutdated = ({ definition }: Exchange, error: unknown): boolean =>
   error instanceof StatusError &&
   (error.status.code === 403 ||
@@ -189,13 +189,13 @@ export async function createObject(
     id === 'CustomResourceDefinition' ||
     (route.namespace !== '' &&
       gateway.objects.view.list('ResourceQuota', route.namespace).length > 0);
-  // Others must not wait for somebody's webhook.
+  // Other creations must not wait for this request's webhooks.
   const ready = await madeByAll(exchange, make, mayRename);
   const create = (): Promise<KubernetesObject> => createAtOnce(exchange, ready, mayRename);
   return takesTurns ? takeTurns(route.namespace, create) : create();
 }
 
-/** Makes what the user, the server, webhooks and policies want. */
+/** Builds the object from the user's request, built-in admission, webhooks and policies. */
 async function madeByAll(exchange: Exchange, make: Make, mayRename: boolean): Promise<Make> {
   const whole: Make = (exchange) => admitted(exchange, make(exchange));
   if (!mayConcernOthers(exchange)) return whole;
@@ -267,7 +267,7 @@ export async function create(exchange: Exchange): Promise<ApiResponse> {
   checkDuplicateFields(exchange);
   await exchange.pause?.();
   const metadata = body['metadata'] as JsonObject;
-  // Clients try out copies of objects that they have read, and Kubernetes lets them.
+  // Clients dry-run copies of objects that they have read, and Kubernetes allows that.
   if (namesRevision(metadata) && !dryRunOf(exchange)) {
     throw badRequest('resourceVersion should not be set on objects to be created');
   }

@@ -1,5 +1,5 @@
-// What writes have to do with definitions: a definition gets its names when it is written, and an object of a user's
-// kind is written under the definition that it was checked against, or not at all.
+// Writes and CustomResourceDefinitions: a definition gets its accepted names when it is written, and a custom resource
+// is written under the definition that it was validated against, or not at all.
 
 import type { Compare, Transaction } from '../../../consensus/index.ts';
 import { prefixEnd } from '../../../consensus/index.ts';
@@ -19,11 +19,11 @@ import { forbidden } from '../status.ts';
 
 const KIND = 'CustomResourceDefinition';
 
-/** The most definitions, and the most that they take together. */
+/** The maximum number of definitions, and their maximum total size. */
 export const DEFINITIONS_LIMIT = 2_000;
 export const DEFINITIONS_LIMIT_BYTES = 64 * 1024 * 1024;
 
-/** Throws 403 when there is no room for one more definition. */
+/** Throws 403 when one more definition would exceed the limits. */
 function checkRoom(exchange: Exchange, definition: KubernetesObject): void {
   const texts = exchange.gateway.objects.view.texts(KIND);
   const bytes = texts.reduce((sum, { value }) => sum + value.length, 0);

@@ -1,4 +1,4 @@
-// What the zone must allow before a new object about devices is written.
+// Admission checks for new objects of dynamic resource allocation (devices).
 
 import type { KubernetesObject } from '../../kinds/kinds.ts';
 import type {
@@ -11,7 +11,7 @@ import { namesOf } from '../exchange.ts';
 import { forbidden } from '../status.ts';
 
 const GROUP = 'resource.k8s.io';
-/** Only claims of a namespace with this label may look after devices that others use. */
+/** Only claims in a namespace with this label may have admin access to devices that others use. */
 const ADMIN_LABEL = 'resource.kubernetes.io/admin-access';
 
 const asksForAdmin = (spec: ResourceClaimSpec | undefined): boolean =>

@@ -45,7 +45,7 @@ function budgetWrites(view: ObjectView, pod: Pod): readonly ObjectWrite[] {
   throw new StatusError(500, 'InternalError', words);
 }
 
-/** Throws 429 while a pod could go on nowhere else, because its data is only here. */
+/** Throws 429 while a pod could not run anywhere else, because its data is only on this node. */
 function checkData(view: ObjectView, pod: Pod): void {
   if (isPodTerminal(pod)) return;
   const volumes = claimNamesOf(pod).flatMap((name) => {

@@ -1,4 +1,5 @@
-// Lets an administrator write back what an earlier release stored, although rules that came since would refuse it.
+// Lets an administrator write back objects that an earlier release stored, although newer validation rules would refuse
+// them.
 
 import type { KubernetesObject } from '../../kinds/kinds.ts';
 import { formatFieldError } from '../../kinds/rules/field-errors.ts';
@@ -12,8 +13,8 @@ import { forbidden } from '../status.ts';
 const PARAMETER = 'excusedField';
 
 /**
- * The warnings that replace these errors, or undefined unless all are excused. Only what an update of a stored object
- * may keep wrong can be: not its metadata, and no change that is forbidden. Throws 403.
+ * The warnings that replace these errors, or undefined unless all are excused. Only errors that an update of a stored
+ * object may retain can be excused: not errors in metadata, and not forbidden changes. Throws 403.
  */
 export function excuses(
   exchange: Exchange,

@@ -89,7 +89,7 @@ function inStoredForm(exchange: Exchange, body: JsonObject, name: string, isNew:
   return settled(exchange, name, readServed(definition, body, validation, isNew));
 }
 
-/** What is unknown was found before the object was converted. The stored form may drop what it cannot express. */
+/** Unknown fields were found before the object was converted. The stored form may drop what it cannot express. */
 const storedValidation = ({ definition, request }: Exchange): FieldValidation =>
   definition.form === undefined ? fieldValidation(request.query) : 'Ignore';
 
@@ -140,8 +140,8 @@ function checkNew(exchange: Exchange, object: KubernetesObject): void {
 }
 
 /**
- * Prepares an object once more that webhooks or policies have changed. It keeps its managers, so what they add belongs to
- * nobody. Throws 422.
+ * Prepares an object again after webhooks or policies have mutated it. It keeps its field managers, so the fields that
+ * they add have no owner. Throws 422.
  */
 export function prepareAgain(
   exchange: Exchange,
@@ -242,7 +242,7 @@ function checkChanged(
   checkSigner(exchange, next, old, part);
 }
 
-/** Nodes of the first release, and leaders, know no running pods with other resources. Throws 422. */
+/** Nodes and leaders of the first release do not support resizing running pods. Throws 422. */
 function checkResizable(exchange: Exchange, { spec }: Pod): void {
   if ((spec?.nodeName ?? '') === '' || exchange.gateway.mayLeaderBeOlder?.() !== true) return;
   const message = 'Forbidden: Pod running on node without support for resize';

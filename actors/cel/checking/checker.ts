@@ -1,4 +1,4 @@
-// Finds the type of each part of an expression, and which functions its calls mean.
+// The CEL type checker: finds the type of each subexpression, and resolves the overloads of its calls.
 
 import type { Overload } from '../library/signature.ts';
 import { nameOf } from '../syntax/parser.ts';
@@ -32,9 +32,9 @@ export interface Checked {
   readonly root: Node;
   readonly type: ValueType;
   readonly typeOf: (node: Node) => ValueType;
-  /** The functions that a call may mean; more than one if types are only known when it is evaluated. */
+  /** The overloads that a call may resolve to; more than one if the types are known only at evaluation. */
   readonly overloadsOf: (node: Node) => readonly Overload[];
-  /** Of names that are variables or types, their full name. */
+  /** The full name of an identifier that is a variable or a type. */
   readonly nameOf: (node: Node) => ResolvedName | undefined;
   readonly variableType: (name: string) => ValueType | undefined;
   readonly problems: readonly Problem[];
@@ -303,7 +303,7 @@ class Checker {
         const isWhole = node.loop === 'all' || node.loop === 'exists';
         if (isWhole) this.#mismatch(node.condition.at, BOOL, condition);
         else {
-          // Such a macro stands for a choice between what was found before and one more.
+          // Such a macro expands to a conditional between the accumulator and the accumulator with one more item.
           const isMap = node.loop === 'transformMap' || node.loop === 'transformMapEntry';
           const built = isMap ? mapOf(DYN, DYN) : listOf(first);
           const found = node.loop === 'existsOne' ? INT : built;

@@ -1,10 +1,10 @@
-// Whether a value of one type may stand where another is expected, and what type parameters become of it.
+// Type unification: whether one type is assignable to another, and what that binds type parameters to.
 
 import { DYN, isSameType, typeText } from '../value-type.ts';
 import type { ValueType } from '../value-type.ts';
 
 const isOpen = ({ kind }: ValueType): boolean => kind === 'dyn' || kind === 'error';
-/** What may be null. */
+/** The kinds of types that may be null. */
 const NULLABLE: ReadonlySet<ValueType['kind']> = new Set([
   'null',
   'object',
@@ -13,7 +13,7 @@ const NULLABLE: ReadonlySet<ValueType['kind']> = new Set([
   'duration',
 ]);
 
-/** The types that stand within this one, in order. */
+/** The type's component types, in order. */
 function partsOf(type: ValueType): readonly ValueType[] {
   switch (type.kind) {
     case 'list':
@@ -73,7 +73,7 @@ export class Unification {
     return { kind: 'parameter', name: `_var${this.#count++}` };
   }
 
-  /** The same signature with parameters of its own. */
+  /** The same signature with fresh type parameters. */
   instance(types: readonly ValueType[]): readonly ValueType[] {
     const own = new Map<string, ValueType>();
     const renamed = (type: ValueType): ValueType => {
@@ -85,7 +85,7 @@ export class Unification {
     return types.map(renamed);
   }
 
-  /** The type with all that is known put in; what stays open becomes `dyn` if `isLast`. */
+  /** The type with all known parameters substituted. Unbound ones become `dyn` if `isLast`. */
   resolve(type: ValueType, isLast = false): ValueType {
     if (type.kind === 'parameter') {
       const known = this.#known.get(type.name);
@@ -95,7 +95,7 @@ export class Unification {
     return withParts(type, (part) => this.resolve(part, isLast));
   }
 
-  /** Whether each type fits the one expected at its place. What is learnt of parameters is kept only then. */
+  /** Whether each type is assignable to the expected type at its position. Parameter bindings are kept only if so. */
   accepts(expected: readonly ValueType[], given: readonly ValueType[]): boolean {
     const before = this.#known;
     this.#known = new Map(before);
@@ -122,7 +122,7 @@ export class Unification {
     return parts.length === others.length && parts.every((part, i) => this.#fits(part, others[i]!));
   }
 
-  /** Whether the parameter may be this type; `undefined` if it would have to hold itself. */
+  /** Whether the parameter can be bound to this type; `undefined` if the type would contain itself. */
   #learn(name: string, type: ValueType): boolean | undefined {
     if (type.kind === 'parameter' && type.name === name) return true;
     const known = this.#known.get(name);
@@ -146,7 +146,7 @@ export class Unification {
   }
 }
 
-/** `found no matching overload` names types so. */
+/** Formats types as the error `found no matching overload` does. */
 export function signatureText(types: readonly ValueType[], isMember: boolean): string {
   const texts = types.map(typeText);
   return isMember ? `${texts[0]}.(${texts.slice(1).join(', ')})` : `(${texts.join(', ')})`;

@@ -1,4 +1,4 @@
-// What is wrong with literals although their types are right: times that are none, mixed lists, arguments of format().
+// Validates well-typed literals: invalid durations and timestamps, mixed lists, and the arguments of format().
 
 import type { Problem } from '../syntax/syntax-error.ts';
 import { childrenOf } from '../syntax/syntax-tree.ts';

@@ -1,4 +1,4 @@
-// What is known of a part of an expression before it is evaluated.
+// Static bounds: what is known of a CEL subexpression before it is evaluated.
 
 import { heldBy } from '../value-type.ts';
 import type { ValueType } from '../value-type.ts';
@@ -12,10 +12,10 @@ export interface Bound {
   /** Sizes of its keys and items, where the expression itself shows them. */
   readonly keys?: SizeRange | undefined;
   readonly items?: SizeRange | undefined;
-  /** Its declared type and place, if it is a part of a variable. */
+  /** Its declared type and path, if it is a part of a variable. */
   readonly declared?: ValueType | undefined;
   readonly path?: string | undefined;
-  /** Its value, if it stands in the expression. */
+  /** Its value, if it is a literal. */
   readonly literal?: Value;
 }
 

@@ -1,4 +1,4 @@
-// The prices of steps. Kubernetes has the same, so an expression costs the same here.
+// The costs of CEL evaluation steps. They match Kubernetes, so that an expression costs the same here.
 
 import { lengthOf } from '../characters.ts';
 import type { LoopName } from '../syntax/syntax-tree.ts';
@@ -15,19 +15,22 @@ export const CHARACTER_COST = 0.1;
 /** For each character of a regular expression, times the text's cost. */
 export const PATTERN_COST = 0.25;
 
-/** For each item, and each field, that is looked at within a value. Powers of two, so that sums stay exact. */
+/** The cost of each item, and each field, that is visited within a value. Powers of two, so that sums stay exact. */
 export const ITEM_COST = 1 / 4;
 export const FIELD_COST = 1;
 
 interface LoopCost {
-  /** To start with an empty list or map. It only counts for the worst case, since all evaluations share it. */
+  /**
+   * The cost of starting with an empty list or map. It counts only for the worst case, since all evaluations share that
+   * value.
+   */
   readonly start: number;
   readonly whole: number;
   /** For each item that is looked at. */
   readonly each: number;
   /** For each that passes. */
   readonly taken: number;
-  /** To find out that one decided, unless it was the last. */
+  /** The cost of detecting that an item decided the result, unless it was the last. */
   readonly last: number;
 }
 
@@ -48,7 +51,7 @@ export const LOOP_COSTS: Readonly<Record<LoopName, LoopCost>> = {
 
 export const perCharacter = (size: number): number => Math.ceil(size * CHARACTER_COST);
 
-/** One for what has no size. */
+/** Returns 1 for a value without a size. */
 export function sizeOf(value: Value): number {
   if (typeof value === 'string') return lengthOf(value);
   if (typeof value !== 'object' || value === null) return 1;

@@ -1,4 +1,4 @@
-// How large a text, list or map is at least and at most.
+// The minimum and maximum size of a string, list or map.
 
 export interface SizeRange {
   readonly least: number;

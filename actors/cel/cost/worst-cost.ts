@@ -1,4 +1,4 @@
-// What an expression costs at most, found before it is evaluated.
+// Static cost estimation: the worst-case cost of a CEL expression, computed before it is evaluated.
 //
 // Each part has a cost, and the size of its value bounds the parts around it. Sizes come from the expression itself or
 // from the types of variables.
@@ -15,7 +15,7 @@ import type { SizeRange } from './size-range.ts';
 
 export interface WorstCost {
   readonly cost: number;
-  /** Parts of variables that have no limit of their own, such as `self.items`; the dearest first. */
+  /** The parts of variables that have no size limit of their own, such as `self.items`; the most expensive first. */
   readonly unlimited: readonly string[];
 }
 
@@ -99,7 +99,7 @@ class Estimate {
       case 'bind': {
         const value = own(node.value);
         if (node.variant !== 'bind') {
-          // It looks twice at the value: whether there is one, and which.
+          // The value is read twice: for its presence, and for its content.
           const held: Bound = { cost: 0, size: this.#sizeByType(node.value) };
           const body = this.of(node.body, new Map(locals).set(node.variable, held));
           const made = 2 * value.cost + 2 + LIST_COST + (node.variant === 'optMap' ? 1 : 0);

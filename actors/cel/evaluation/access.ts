@@ -1,4 +1,4 @@
-// Parts of values: fields `a.b`, `a.?b`, `has(a.b)`, and items `a[b]`, `a[?b]`.
+// Field selection and indexing: `a.b`, `a.?b`, `has(a.b)`, `a[b]` and `a[?b]`.
 
 import { NAME_COST } from '../cost/prices.ts';
 import { ExpressionError, noSuchOverload } from '../expression-error.ts';
@@ -13,13 +13,13 @@ import type { Step } from './frame.ts';
 const optionally = (value: Value | undefined): Optional =>
   value === undefined ? Optional.none : new Optional(value);
 
-/** What has no fields lacks this one too. */
+/** A value without fields lacks this field too. */
 const fieldOf = (value: Value, field: string): Value | undefined =>
   value instanceof MapValue ? value.find(field) : undefined;
 
 const missing = (field: string): ExpressionError => new ExpressionError(`no such key: ${field}`);
 
-/** Objects have these without being told. */
+/** Whether JavaScript objects inherit this property. */
 const isInherited = (name: string): boolean => name in Object.prototype;
 
 /** Reads a field whose type is known before. Anything else is left to `otherwise`. */
@@ -58,7 +58,7 @@ function anySelectStep({ field, mode }: SelectNode, operand: Step): Step {
     frame.budget.spend(NAME_COST);
     if (value instanceof Optional) {
       if (value.value === undefined) return value;
-      // A field may be missing in what is there, but not in what can have none.
+      // A field may be missing from a map or an object, but selecting one from any other value is an error.
       if (!(value.value instanceof MapValue)) throw missing(field);
       return optionally(value.value.find(field));
     }

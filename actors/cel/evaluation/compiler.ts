@@ -1,4 +1,4 @@
-// Turns a checked expression into functions that call each other.
+// Compiles a checked CEL expression into nested closures.
 
 import { Budget } from '../budget.ts';
 import { BuiltObject } from '../built-object.ts';
@@ -61,7 +61,7 @@ class Compiler {
       const value = step({ slots: [], variables: {}, budget: new Budget(Infinity) });
       return () => value;
     } catch {
-      // It has no value, but may never be asked for one.
+      // The step has no value, but it may never be evaluated.
       return step;
     }
   }
@@ -230,7 +230,7 @@ function given<K extends Value>(
   return found;
 }
 
-/** `||` for `true` and `&&` for `false`: one such value decides, even if others cannot be computed. */
+/** `||` for `true` and `&&` for `false`: one such operand decides, even if others fail to evaluate. */
 const anyStep =
   (args: readonly Step[], deciding: boolean): Step =>
   (frame) => {
@@ -247,6 +247,6 @@ const anyStep =
     return !deciding;
   };
 
-/** Each variable is kept in the slot of its place in `variables`. */
+/** Each variable is stored in the slot of its index in `variables`. */
 export const compileSteps = (checked: Checked, variables: readonly string[]): Step =>
   new Compiler(checked, variables).step(checked.root, new Map());

@@ -1,4 +1,4 @@
-// Which parts of an expression have one value for ever, so that they are made once and cost nothing.
+// Constant folding: finds the constant subexpressions, which are computed once and cost nothing.
 
 import type { Node } from '../syntax/syntax-tree.ts';
 

@@ -1,4 +1,4 @@
-// Picks the function that a call means by the values that it is given.
+// Dynamic dispatch: picks a call's overload by the values of its arguments.
 
 import { sizeOf } from '../cost/prices.ts';
 import { noSuchOverload } from '../expression-error.ts';
@@ -53,7 +53,7 @@ function testOf(type: ValueType): Test | undefined {
     case 'null':
       return (value) => value === null;
     case 'list': {
-      // Of a list without a known type, the first item says what it has.
+      // For a list of unknown type, the first item determines the item type.
       const first = PARTLESS.has(type.items.kind) ? testOf(type.items) : undefined;
       if (first === undefined) return (value) => value instanceof List;
       return (value) => value instanceof List && (value.size === 0 || first(value.at(0)));

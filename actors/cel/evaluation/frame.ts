@@ -1,4 +1,4 @@
-// What one evaluation works on.
+// The frame of one CEL evaluation.
 
 import type { Budget } from '../budget.ts';
 import type { Value } from '../values.ts';

@@ -1,4 +1,4 @@
-// Macros that look at each item: all, exists, filter, map and their like.
+// Comprehension macros: all, exists, filter, map and similar ones.
 
 import { LOOP_COSTS } from '../cost/prices.ts';
 import { BudgetSpentError, ExpressionError, noSuchOverload } from '../expression-error.ts';

@@ -1,4 +1,4 @@
-// Operators on numbers, texts, lists, durations and times.
+// CEL's arithmetic operators on numbers, strings, lists, durations and timestamps.
 
 import type { Bound } from '../cost/bound.ts';
 import { perCharacter } from '../cost/prices.ts';

@@ -1,4 +1,4 @@
-// Whether somebody may do something, asked by an expression:
+// The CEL authorizer library, with which an expression checks whether a user may do something:
 //
 //   authorizer.group('apps').resource('deployments').namespace('a').check('create').allowed()
 //
@@ -11,10 +11,10 @@ import { OpaqueValue } from '../values.ts';
 import type { Library } from './library.ts';
 import { overloadsOf } from './signature.ts';
 
-/** What is asked: about a `path`, or about a `resource` of a `group`. */
+/** An authorization check: for a `path`, or for a `resource` of a `group`. */
 export interface AccessQuestion {
   readonly verb: string;
-  /** Somebody else than who makes the request. */
+  /** A ServiceAccount to check instead of the requesting user. */
   readonly serviceAccount?: { readonly namespace: string; readonly name: string };
   readonly path?: string;
   readonly group?: string;
@@ -48,7 +48,7 @@ const [AUTHORIZER, PATH, GROUP, RESOURCE, DECISION] = [
 export const AUTHORIZER_TYPE = opaque(AUTHORIZER);
 export const RESOURCE_CHECK_TYPE = opaque(RESOURCE);
 
-/** A question that is not complete yet. */
+/** An authorization check that is still being built. */
 class Inquiry extends OpaqueValue {
   readonly typeName: string;
   readonly ask: Ask;
@@ -107,7 +107,7 @@ function account(one: Inquiry, namespace: string, account: string): Inquiry {
   return one.with(AUTHORIZER, { serviceAccount: { namespace, name: account } });
 }
 
-/** Asking takes long, so an expression can ask twice at most. */
+/** A check is slow, so its cost allows at most two per expression. */
 const check = {
   run: (one: Inquiry, verb: string) => new Decision(one.ask({ ...one.question, verb })),
   cost: () => 350_000,

@@ -1,4 +1,4 @@
-// Functions that turn a value into one of another type: int(), string(), timestamp() and their like.
+// CEL's type conversions: int(), string(), timestamp() and similar functions.
 
 import { perCharacter } from '../cost/prices.ts';
 import { ExpressionError } from '../expression-error.ts';
@@ -52,7 +52,7 @@ function parseDouble(text: string): Double {
 
 function whole(text: string, type: 'int' | 'uint'): bigint {
   const [least, most] = type === 'int' ? [-(2n ** 63n), 2n ** 63n] : [0n, 2n ** 64n];
-  // Longer texts are no 64 bits either, and take long to read.
+  // Longer strings would not fit in 64 bits either, and are slow to parse.
   const value = /^[+-]?\d{1,64}$/.test(text) ? BigInt(text.replace(/^\+/, '')) : most;
   if (value < least || value >= most) throw notReadable(type);
   return value;

@@ -1,4 +1,5 @@
-// Named forms that texts may have to have: format.dns1123Label().validate("a"), format.named("uuid") and others.
+// The CEL format library, for named string formats: format.dns1123Label().validate("a"), format.named("uuid") and
+// others.
 
 import {
   label1035Problems,
@@ -18,7 +19,7 @@ const FORMAT = 'kubernetes.NamedFormat';
 
 type Problems = (text: string) => readonly string[];
 
-/** Names that are only the beginning of one may end in a dash. */
+/** A name prefix may end in a dash. */
 const asPrefix =
   (problems: Problems): Problems =>
   (text) =>

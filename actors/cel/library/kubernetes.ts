@@ -1,4 +1,4 @@
-// All that expressions in Kubernetes 1.37 may use.
+// The CEL libraries of Kubernetes 1.37.
 
 import { MACROS } from '../syntax/macros.ts';
 import { authorization } from './authorizer.ts';

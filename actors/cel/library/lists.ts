@@ -67,7 +67,7 @@ const isEqualTo =
 
 const isText = (type: string | undefined): boolean => type === 'string' || type === 'bytes';
 
-/** All items are looked at, texts by their characters. */
+/** The cost of visiting all items, and every character of strings. */
 const perItem = (type?: string) => ({
   cost: (size: number) => size,
   worst: (list: Bound) => {

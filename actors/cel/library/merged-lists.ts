@@ -7,7 +7,7 @@ import { JsonList } from '../json-values.ts';
 import { List, MapValue } from '../values.ts';
 import type { Value } from '../values.ts';
 
-/** Whether two items of the list are one item of the merged list. */
+/** Whether two items have the same identity in the merged list. */
 function sameness(
   { merge, itemKeys = [] }: JsonList['type'],
   budget: Budget,
@@ -24,7 +24,10 @@ function sameness(
     itemKeys.every((key) => isSame(one.find(key), two.find(key)));
 }
 
-/** Items of the first keep their places; those of the second take the place of the same ones, or follow. */
+/**
+ * Items of the first list keep their positions. Items of the second replace those with the same identity, or are
+ * appended.
+ */
 export function mergedLists(budget: Budget, one: List, two: List): List {
   const isSame = one instanceof JsonList ? sameness(one.type, budget) : undefined;
   budget.spend((one.size + two.size) * ITEM_COST);

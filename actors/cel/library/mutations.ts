@@ -1,4 +1,4 @@
-// What expressions have that change objects: `Object{spec: Object.spec{replicas: 2}}`, `JSONPatch{...}` and
+// The CEL library for mutating policies: `Object{spec: Object.spec{replicas: 2}}`, `JSONPatch{...}` and
 // jsonpatch.escapeKey().
 
 import { BuiltObject } from '../built-object.ts';
@@ -20,7 +20,7 @@ export function mutationType(name: string): ObjectType | undefined {
   return { kind: 'object', name, field: (field) => ({ name: field, type: DYN }) };
 }
 
-/** Throws an `ExpressionError` if an object within this one is called by another name than its place. */
+/** Throws an `ExpressionError` if the type name of a nested object does not match its path. */
 export function checkObjectNames(value: Value, path = 'Object'): void {
   if (value instanceof BuiltObject && value.type !== JSON_PATCH && value.type.name !== path) {
     const expected = `expected "${path}", which matches field name path from root Object type`;

@@ -1,4 +1,4 @@
-// Addresses and ranges of them in expressions: ip(), isIP(), cidr(), containsIP() and others.
+// The CEL IP and CIDR library: ip(), isIP(), cidr(), containsIP() and others.
 
 import ipaddr from 'ipaddr.js';
 import { cidrContains, firstAddress, formatAddress } from '../../values/cidr.ts';
@@ -13,7 +13,7 @@ import { overloadsOf } from './signature.ts';
 const IP = 'net.IP';
 const CIDR = 'net.CIDR';
 
-/** An address in IPv6 notation that is an IPv4 one has two meanings, so it has none here. */
+/** An IPv4-mapped IPv6 address is ambiguous, so it is refused. */
 function addressOf(text: string): Address | string {
   if (text.includes('%')) return `IP address "${text}" with zone value is not allowed`;
   if (!isIpAddress(text)) {

@@ -1,4 +1,4 @@
-// Regular expressions that give what they find: find() and findAll().
+// The CEL regex library: find() and findAll().
 
 import type { Budget } from '../budget.ts';
 import type { Bound } from '../cost/bound.ts';
@@ -8,7 +8,7 @@ import type { Library } from './library.ts';
 import { overloadsOf } from './signature.ts';
 import { patternOf, perPattern } from './standard.ts';
 
-/** At most `limit` findings; all if it is negative. */
+/** At most `limit` matches; all if it is negative. */
 function findAll(budget: Budget, text: string, pattern: string, limit = -1): List {
   const found: string[] = [];
   if (limit === 0) return new List(found);

@@ -1,4 +1,4 @@
-// Amounts such as `1.5Gi` in expressions: quantity(), isQuantity(), add(), isGreaterThan() and others.
+// The CEL quantity library, for amounts such as `1.5Gi`: quantity(), isQuantity(), add(), isGreaterThan() and others.
 
 import {
   addQuantities,

@@ -1,4 +1,4 @@
-// Functions of expressions, each declared by a signature as people write it.
+// Declares CEL function overloads by textual signatures.
 //
 //   'string.split(string, int): list(string)'     a method of strings
 //   'sets.contains(list(T), list(T)): bool'       a function with a dot in its name; T stands for any one type
@@ -26,7 +26,10 @@ import type { ValueType } from '../value-type.ts';
 import type { Value } from '../values.ts';
 
 export interface Cost {
-  /** What a call costs, by the sizes of its arguments: of texts, lists and maps; one for all else. By default 1. */
+  /**
+   * The cost of a call, from the sizes of its arguments: the length of strings, lists and maps, and 1 for anything
+   * else. By default 1.
+   */
   readonly cost?: (...sizes: readonly number[]) => number;
   /** The most that it costs, where that is not the cost of the largest sizes. */
   readonly worst?: (...given: readonly Bound[]) => number;
@@ -37,7 +40,7 @@ export interface Cost {
 export interface Overload extends Cost {
   readonly name: string;
   readonly isMember: boolean;
-  /** A method's own value comes first. */
+  /** A method's receiver comes first. */
   readonly parameters: readonly ValueType[];
   readonly result: ValueType;
   readonly run: (...given: readonly never[]) => Value;

@@ -1,4 +1,4 @@
-// What every expression may use: operators, conversions, sizes, texts and times.
+// The CEL standard library: operators, conversions, sizes, strings and times.
 
 import type { Budget } from '../budget.ts';
 import { lengthOf } from '../characters.ts';

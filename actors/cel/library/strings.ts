@@ -1,4 +1,4 @@
-// Functions of texts, as cel-go's version 2 of them has: substring, split, replace, format and others.
+// String functions, as in version 2 of cel-go's extension: substring, split, replace, format and others.
 
 import type { Budget } from '../budget.ts';
 import { lengthOf, placeOf } from '../characters.ts';
@@ -16,7 +16,7 @@ import { formatted } from './text-format.ts';
 const outOfRange = (index: number): ExpressionError =>
   new ExpressionError(`index out of range: ${index}`);
 
-/** Where the character is; one beyond the last is allowed. */
+/** The character's UTF-16 index; one past the last character is allowed. */
 function checkedPlace(text: string, index: number): number {
   const place = index < 0 ? undefined : placeOf(text, index);
   if (place === undefined) throw outOfRange(index);
@@ -97,7 +97,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
 };
 
 const quote = (text: string): string =>
-  // Half characters become a question mark on their way through bytes.
+  // Lone surrogates become the replacement character when converted to bytes and back.
   `"${Buffer.from(text)
     .toString()
     // oxlint-disable-next-line no-control-regex

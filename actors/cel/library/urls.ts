@@ -1,4 +1,4 @@
-// Addresses on the web in expressions: url(), isURL(), getHost(), getQuery() and others, as Go reads them.
+// The CEL URL library: url(), isURL(), getHost(), getQuery() and others, parsed as Go does.
 
 import { perCharacter } from '../cost/prices.ts';
 import { ExpressionError } from '../expression-error.ts';
@@ -24,7 +24,7 @@ interface Parts {
   readonly text: string;
 }
 
-/** Reads an address that is complete, or a path from the root. Else says why it is neither. */
+/** Parses an absolute URL or an absolute path. Otherwise says why the string is neither. */
 function partsOf(text: string): Parts | string {
   const problem = (why: string): string => `parse ${JSON.stringify(text)}: ${why}`;
   if (text === '') return problem('empty url');
@@ -114,7 +114,7 @@ export const urls: Library = {
   ),
 };
 
-/** Why a text is no address; `undefined` if it is one. */
+/** Why a string is not a URL; `undefined` if it is one. */
 export function urlProblem(text: string): string | undefined {
   const parts = partsOf(text);
   return typeof parts === 'string' ? parts : undefined;

@@ -61,7 +61,7 @@ export class Version extends OpaqueValue {
     const at = one.findIndex((number, i) => number !== two[i]);
     if (at !== -1) return one[at]! < two[at]! ? -1 : 1;
     if (this.stages.length === 0 || other.stages.length === 0) {
-      // A release comes after all that led to it.
+      // A release sorts after its pre-releases.
       return Number(other.stages.length > 0) - Number(this.stages.length > 0);
     }
     for (const [i, stage] of this.stages.entries()) {

@@ -1,4 +1,4 @@
-// What literals mean: numbers within their limits, and texts with their escapes.
+// Parses CEL literals: numbers within their limits, and strings with their escapes.
 
 import { Double, intOf, Uint } from '../values.ts';
 import type { Value } from '../values.ts';

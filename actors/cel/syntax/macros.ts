@@ -1,4 +1,4 @@
-// Calls that are more than calls: they name variables, or look at their argument's form.
+// CEL macros: calls that bind variables, or inspect the syntax of their argument.
 
 import { SyntaxProblem } from './syntax-error.ts';
 import type { BindNode, CallNode, LoopName, LoopNode, Node } from './syntax-tree.ts';
@@ -64,7 +64,7 @@ const BUILDING: ReadonlySet<string> = new Set([
 ]);
 const SORTED = '@sorted';
 
-/** What the call stands for, or `undefined` if it is an ordinary one. */
+/** The macro's expansion, or `undefined` for an ordinary call. */
 export function expandMacro(call: CallNode, macros: ReadonlySet<MacroName>): Node | undefined {
   const { name, target, args, at } = call;
   const has = (macro: string): boolean => macros.has(macro as MacroName);

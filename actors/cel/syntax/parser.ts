@@ -1,4 +1,4 @@
-// Reads the text of an expression into a tree.
+// The CEL parser: turns the text of an expression into a syntax tree.
 
 import { BOOL, BYTES, DOUBLE, INT, NULL, STRING, UINT } from '../value-type.ts';
 import type { ValueType } from '../value-type.ts';
@@ -20,7 +20,7 @@ const TREE_LIMIT = 1_000;
 /** The most characters of an expression. */
 export const TEXT_LIMIT = 100_000;
 
-/** How strongly operators bind. */
+/** Operator precedence. */
 const STRENGTH: Readonly<Record<string, number>> = {
   '||': 1,
   '&&': 2,
@@ -145,7 +145,7 @@ class Parser {
       this.#next++;
       const right = this.#operation(strength + 1);
       const name = text === 'in' ? '@in' : `_${text}_`;
-      // A row of `||` or `&&` is one call, so that it is not nested.
+      // A chain of `||` or `&&` is one call, so that it is not nested.
       const isRow = strength < 3 && left.kind === 'call' && left.name === name && left.at >= 0;
       const args = isRow && left.kind === 'call' ? [...left.args, right] : [left, right];
       left = { kind: 'call', name, target: undefined, args, at };
@@ -320,7 +320,7 @@ export function nameOf(node: Node): string | undefined {
   return start === undefined ? undefined : `${start}.${node.field}`;
 }
 
-/** The first node that is too deep for those who walk through the tree. */
+/** The first node that is too deep for the code that walks the tree. */
 function tooDeep(root: Node): Node | undefined {
   const open: (readonly [Node, number])[] = [[root, 1]];
   for (let next = open.pop(); next !== undefined; next = open.pop()) {

@@ -15,7 +15,7 @@ export class SyntaxProblem extends Error {
   }
 }
 
-/** More problems than these are not told. */
+/** Further problems are not reported. */
 const PROBLEMS_LIMIT = 20;
 
 /**

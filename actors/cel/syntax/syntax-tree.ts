@@ -1,4 +1,4 @@
-// The tree that a parsed expression is.
+// The syntax tree of a parsed CEL expression.
 
 import type { ValueType } from '../value-type.ts';
 import type { Value } from '../values.ts';

@@ -1,4 +1,4 @@
-// Cuts the text of an expression into words, numbers, quoted texts and signs.
+// The CEL lexer: splits an expression into identifiers, numbers, quoted strings and operators.
 
 import type { Problem } from './syntax-error.ts';
 
@@ -43,7 +43,7 @@ const numberKind = (text: string): TokenKind => {
 
 export interface Tokens {
   readonly tokens: readonly Token[];
-  /** Characters that mean nothing are left out, so that what follows is judged too. */
+  /** Invalid characters are skipped, so that the rest is checked too. */
   readonly problems: readonly Problem[];
 }
 

@@ -7,7 +7,7 @@ export const ADMISSION_GROUP = 'admissionregistration.k8s.io';
 
 type Text = string | undefined;
 
-/** Which requests are meant. `*` stands for all. */
+/** Which requests match. `*` stands for all. */
 export interface AdmissionRule {
   operations?: string[];
   apiGroups?: string[];
@@ -49,7 +49,7 @@ export interface Webhook {
   timeoutSeconds?: number;
   admissionReviewVersions: string[];
   matchConditions?: MatchCondition[];
-  /** Only where it may change objects. */
+  /** Only for mutating webhooks. */
   reinvocationPolicy?: string;
 }
 
@@ -87,7 +87,7 @@ export interface PolicyVariable {
   expression: string;
 }
 
-/** What policies that refuse and policies that change have in common. */
+/** What validating and mutating policies have in common. */
 export interface PolicySpec {
   paramKind?: ParamKind;
   matchConstraints?: MatchResources;
@@ -152,7 +152,7 @@ export interface BindingSpec {
   policyName?: string;
   paramRef?: ParamRef;
   matchResources?: MatchResources;
-  /** Only where a policy refuses. */
+  /** Only for validating policies. */
   validationActions?: string[];
 }
 
@@ -165,5 +165,5 @@ export interface PolicyBinding<K extends string = string> {
 export type ValidatingAdmissionPolicyBinding = PolicyBinding<'ValidatingAdmissionPolicyBinding'>;
 export type MutatingAdmissionPolicyBinding = PolicyBinding<'MutatingAdmissionPolicyBinding'>;
 
-/** Whether a field says anything. */
+/** Whether a field is set and not empty. */
 export const isSaid = (text: Text): text is string => text !== undefined && text !== '';

@@ -1,4 +1,4 @@
-// What expressions of webhooks and policies may name, and what they may give.
+// The CEL scope of admission webhooks and policies: the variables that expressions may use, and their result types.
 
 import { compileExpression } from '../../cel/expression.ts';
 import type { Compiled } from '../../cel/expression.ts';

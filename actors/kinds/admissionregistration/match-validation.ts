@@ -1,4 +1,4 @@
-// Validates which requests a webhook or a policy is about: rules, selectors and conditions.
+// Validates which requests a webhook or a policy matches: rules, selectors and conditions.
 
 import { duplicate, invalid, notSupported, required, tooMany } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
@@ -89,7 +89,7 @@ export function validateMatchResources(path: string, match: MatchResources | und
   ];
 }
 
-/** What may be changed is what is created or updated. */
+/** Only creations and updates may be mutated. */
 export const validateMutatedOperations = (
   path: string,
   rules: readonly AdmissionRule[] | undefined,

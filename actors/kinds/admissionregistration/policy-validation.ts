@@ -1,4 +1,4 @@
-// Validates admission policies: their expressions are compiled, so that a policy that is accepted can be asked.
+// Validates admission policies. Their expressions are compiled, so that an accepted policy can be evaluated.
 
 import { duplicate, invalid, notSupported, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';

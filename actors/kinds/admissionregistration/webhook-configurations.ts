@@ -1,4 +1,4 @@
-// MutatingWebhookConfiguration and ValidatingWebhookConfiguration: servers of users that are asked before a write.
+// MutatingWebhookConfiguration and ValidatingWebhookConfiguration: admission webhooks, which are called before a write.
 
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import type { KindDefinition } from '../kind-definition.ts';

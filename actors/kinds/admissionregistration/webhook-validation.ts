@@ -1,4 +1,4 @@
-// Validates webhook configurations: where each webhook is, when it is asked, and what it promises.
+// Validates webhook configurations: where each webhook is, when it is called, and what it declares.
 
 import { duplicate, invalid, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
@@ -24,7 +24,7 @@ type Errors = readonly FieldError[];
 const TIMEOUT_LIMIT_SECONDS = 30;
 const HARMLESS = ['None', 'NoneOnDryRun'];
 export const REINVOCATION_POLICIES = ['Never', 'IfNeeded'];
-/** Those that can be asked in, the first that a webhook names. */
+/** The supported AdmissionReview versions. The first one that a webhook names is used. */
 export const REVIEW_VERSIONS = ['v1', 'v1beta1'];
 
 export function validateWebhooks({ webhooks = [] }: Readonly<WebhookConfiguration>): Errors {
@@ -71,7 +71,7 @@ function validateWebhook(at: string, webhook: Webhook): Errors {
   ];
 }
 
-/** Names of webhooks are domains with three parts at least, so that they are nobody else's. */
+/** Webhook names are domains with at least three segments, so that they do not collide. */
 function validateName(path: string, name: string | undefined): Errors {
   if (!isSaid(name)) return [required(path)];
   const problems = subdomainProblems(name);

@@ -1,4 +1,4 @@
-// Groups of Kubernetes itself: who brings a kind to them says where it was approved, or that it was not.
+// API approval: a definition in one of Kubernetes' own groups must say where it was approved, or that it was not.
 
 import type { CustomResourceDefinition } from 'kubernetes-types/apiextensions/v1.d.ts';
 import type { Condition } from '../meta/conditions.ts';
@@ -39,7 +39,7 @@ function approvalOf({ metadata }: Definition): Approval {
 
 const isProtected = ({ spec }: Definition): boolean => PROTECTED.test(spec.group);
 
-/** An update that leaves the approval as it was is let be. */
+/** An update that leaves the approval unchanged is accepted. */
 export function approvalErrors(
   next: Definition,
   old: Definition | undefined,

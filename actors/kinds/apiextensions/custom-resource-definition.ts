@@ -1,4 +1,4 @@
-// CustomResourceDefinition: a kind that a user brings. What it makes of objects is in kinds/custom/.
+// CustomResourceDefinition: defines a custom kind. The handling of its objects is in kinds/custom/.
 
 import type { CustomResourceDefinition } from 'kubernetes-types/apiextensions/v1.d.ts';
 import { column, nameColumn } from '../columns.ts';

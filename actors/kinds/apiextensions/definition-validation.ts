@@ -133,7 +133,7 @@ const misnamed = ({ metadata, spec }: Definition): Errors =>
         `must be spec.names.plural+"."+spec.group`,
       ]);
 
-/** What is wrong with a new definition, or with a new state of one. Schemas that have not changed are let be. */
+/** Validates a new or updated definition. Schemas that have not changed are not validated again. */
 export function definitionErrors(next: Definition, old: Definition | undefined): Errors {
   const { spec } = next;
   // What is missing is reported before.
@@ -158,7 +158,7 @@ export function definitionErrors(next: Definition, old: Definition | undefined):
   ];
 }
 
-/** What objects are stored by cannot change. */
+/** The fields by which objects are stored cannot change. */
 function fixedErrors({ spec }: Definition, old: Definition): Errors {
   const isServed = isConditionTrue(old.status?.conditions, 'Established');
   return [

@@ -1,4 +1,5 @@
-// Rules in a schema must compile, and must not cost too much at worst.
+// Validates `x-kubernetes-validations`: rules in a schema must compile, and their worst-case cost must be within
+// limits.
 
 import { leastSize, REQUEST_LIMIT, typeOfSchema } from '../../cel/schema-type.ts';
 import type { Expression } from '../../cel/expression.ts';
@@ -8,7 +9,7 @@ import { forbidden, invalid } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import type { PlacedSchema } from './schema-place.ts';
 
-/** What a rule may cost at worst, with all values that it is asked about, and what those of one schema may. */
+/** The worst-case cost limit of one rule, over all values that it is evaluated for, and of all rules of one schema. */
 export const RULE_COST_LIMIT = 10_000_000;
 export const SCHEMA_COST_LIMIT = 100_000_000;
 /** Rules that cost less are not blamed for the cost of the whole schema. */

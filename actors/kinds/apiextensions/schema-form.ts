@@ -1,4 +1,4 @@
-// Which words a schema may use, and which of them go together.
+// Validates which keywords a schema may use, and which of them go together.
 
 import type { ValidationRule } from 'kubernetes-types/apiextensions/v1.d.ts';
 import { findField } from '../custom/field-path.ts';
@@ -11,7 +11,7 @@ type Errors = readonly FieldError[];
 
 const TYPES = ['array', 'boolean', 'integer', 'number', 'object', 'string'];
 
-/** Words of JSON Schema that Kubernetes does not have. */
+/** JSON Schema keywords that Kubernetes does not support. */
 const UNSUPPORTED = [
   'id',
   'additionalItems',
@@ -57,7 +57,7 @@ function wordErrors(schema: WrittenSchema, { path, noDefault, ofIdentity }: Plac
   return errors;
 }
 
-/** A word that only goes with values of one type. */
+/** A keyword that applies only to values of one type. */
 function needsType(path: string, type: string, wanted: string, word: string): Errors {
   const why = `must be ${wanted} if ${word} is specified`;
   if (type === wanted) return [];

@@ -1,4 +1,4 @@
-// Where a schema stands in a definition, and what that means for it.
+// The position of a schema within a definition, and what follows from it.
 
 import type { WrittenSchema } from '../custom/structural-schema.ts';
 
@@ -10,11 +10,11 @@ export interface Place {
   readonly ofIdentity: boolean;
   /** Why it may have no default. */
   readonly noDefault: string | undefined;
-  /** The list whose items cannot be told apart, so that nobody knows what a value was. */
+  /** The enclosing list whose items cannot be correlated, so that a value's old state is unknown. */
   readonly unorderedList: string | undefined;
   /** Whether it only adds conditions to another schema, as `anyOf` does. */
   readonly isNested: boolean;
-  /** How often its values can be there; undefined without a limit. */
+  /** How many times its values can occur; undefined without a limit. */
   readonly times: number | undefined;
   /** The list or map without a limit that it is in. */
   readonly unlimited: string | undefined;
@@ -27,7 +27,7 @@ export interface PlacedSchema {
 
 const IDENTITY: ReadonlySet<string> = new Set(['apiVersion', 'kind', 'metadata']);
 
-/** Definitions have thousands of schemas, so all places have one shape, made in one step. */
+/** Definitions have thousands of schemas, so all positions have the same object shape, built in one step. */
 const below = (
   path: string,
   around: Place,

@@ -89,7 +89,7 @@ function extensionErrors(schema: WrittenSchema, place: Place): Errors {
   return errors;
 }
 
-/** Words that only the schema itself may use, with what conditions must have instead. */
+/** Keywords that only the schema itself may use, with what conditions must have instead. */
 const SPINE_WORDS: Readonly<Record<string, string>> = {
   type: 'must be empty to be structural',
   additionalProperties: 'must be undefined to be structural',
@@ -117,7 +117,7 @@ function conditionErrors(schema: WrittenSchema, path: string): Errors {
   return errors;
 }
 
-/** What a condition speaks of must be in the schema itself. */
+/** Every field that a condition mentions must be in the schema itself. */
 function completenessErrors(
   condition: WrittenSchema,
   spine: WrittenSchema | undefined,
@@ -186,7 +186,7 @@ function patternProblem({ pattern = '' }: WrittenSchema): string | undefined {
     : undefined;
 }
 
-/** Why a schema is not structural; those inside of it are asked on their own. */
+/** Why a schema is not structural. Nested schemas are checked separately. */
 export function structuralErrors(schema: WrittenSchema, place: Place): Errors {
   const { path } = place;
   const isListOfNothing = schema.type === 'array' && schema.items === undefined;

@@ -125,7 +125,7 @@ function warningProblems({ deprecated, deprecationWarning: text }: Version): rea
   return problems;
 }
 
-/** `isSame`: whether its schema is one that was judged before. */
+/** `isSame` says whether its schema has already been validated. */
 export function versionErrors(version: Version, path: string, isSame: boolean): Errors {
   const { name, subresources, additionalPrinterColumns = [], selectableFields = [] } = version;
   const schema = version.schema?.openAPIV3Schema as WrittenSchema | undefined;

@@ -1,4 +1,4 @@
-// Writes audit events to a file, one JSON text a line. A full file is put aside, and old ones are deleted.
+// Writes audit events to a file, as JSON Lines. A full file is rotated, and old ones are deleted.
 //
 //   audit.log  --full-->  audit-2026-11-22T12-00-00.000Z.log  --too many or too old-->  deleted
 
@@ -12,7 +12,7 @@ import type { AuditEvent } from '../audit-event.ts';
 
 export interface AuditFileOptions {
   readonly path: string;
-  /** The size at which a file is put aside. */
+  /** The size at which a file is rotated. */
   readonly sizeBytes: number;
   /** How many old files are kept, and for how long; 0 for no limit. */
   readonly count: number;

@@ -1,4 +1,4 @@
-// Opens the audit log that a peer was started with: its policy, and the places that its events go to.
+// Opens the audit log that a peer was started with: its policy, and the sinks for its events.
 
 import { readFileSync } from 'node:fs';
 import { asSkeinError, SkeinError } from '../../../../runtime/index.ts';

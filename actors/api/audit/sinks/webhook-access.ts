@@ -1,4 +1,4 @@
-// Reads where a webhook is and how to prove who asks, from a file in the format of a kubeconfig.
+// Reads an audit webhook's URL and credentials from a file in kubeconfig format.
 
 import { readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';

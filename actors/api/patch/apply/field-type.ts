@@ -10,8 +10,8 @@ import { fieldElement, keyElement, valueElement } from './field-set.ts';
 
 export interface FieldType {
   /**
-   * leaf: owned as a whole. struct: by field name. map: by key. set: by value. keyed: by item, identified by `keys`. free:
-   * nobody says what it is, so an object is a map, and everything else a leaf.
+   * leaf: owned as a whole. struct: by field name. map: by key. set: by value. keyed: by item, identified by `keys`.
+   * free: there is no schema, so an object is a map, and everything else a leaf.
    */
   readonly form: 'leaf' | 'struct' | 'map' | 'set' | 'keyed' | 'free';
   /** The type of a struct's field, or of a map's values. Undefined for a field that is not in the schema. */
@@ -61,7 +61,7 @@ const KEY_DEFAULTS: Readonly<Record<string, string>> = { protocol: 'TCP' };
 const structs = new Map<string, FieldType>();
 const ofFields = new WeakMap<SchemaField, FieldType>();
 
-/** The type of a definition such as `core.v1.Pod`, or of a schema that a user brought; scalars are leaves. */
+/** The type of a definition such as `core.v1.Pod`, or of a custom schema; scalars are leaves. */
 export const fieldTypeOf = (schema: string | ObjectSchema): FieldType =>
   typeof schema === 'string' ? typeOfDefinition(schema) : typeOfStructure(schema.structure(), true);
 
