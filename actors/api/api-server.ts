@@ -1,7 +1,7 @@
 // The Kubernetes API server as a function from requests to responses, without sockets.
 //
-//   request --> who? --> which route? --> may they? --> discovery | Skein's own | one of the kinds --> answer
-//                 any stage may throw a StatusError, which becomes the answer
+//   request --> authenticate --> route --> authorize --> discovery | Skein's own resources | a kind --> response
+//                 any stage may throw a StatusError, which becomes the response
 
 import { asSkeinError, SkeinError, createTurns } from '../../runtime/index.ts';
 import { admissionRevision } from '../objects/store/admission-record.ts';

@@ -140,17 +140,17 @@ export interface OtherForm<K extends KindId> {
   readonly selectableFields: KindForm<K>['selectableFields'];
 }
 
-/** The shape of objects whose kind came at run time. */
+/** The schema of a custom kind. */
 export interface ObjectSchema {
   /** Returns a copy with what the schema knows and with its defaults. */
   readonly read: (given: unknown) => SchemaVerdict;
   /** What it says of each field. */
   readonly structure: () => StructuralSchema;
-  /** The same with its descriptions, which are read anew each time. */
+  /** The same schema with its descriptions, which are read again each time. */
   readonly written: () => WrittenSchema;
 }
 
-/** How objects of a kind look and behave, whoever brought the kind. */
+/** How objects of a kind look and behave, for built-in and custom kinds alike. */
 export interface KindForm<K extends KindId> {
   /** The name of its definition in schema.generated.ts, or the schema itself. */
   readonly schema: string | ObjectSchema;

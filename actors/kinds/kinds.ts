@@ -83,7 +83,7 @@ export interface VolumeAttributesClass {
   parameters?: Record<string, string>;
 }
 
-/** The kinds that every zone has. */
+/** The built-in kinds. */
 export interface BuiltInTypes {
   Namespace: Namespace;
   Node: Node;
@@ -153,10 +153,10 @@ export interface BuiltInTypes {
 
 export type KindName = keyof BuiltInTypes;
 
-/** A kind that a user brought, by the name of its definition, `PLURAL.GROUP`. No name of a built-in kind has a dot. */
+/** A custom kind, by the name of its definition, `PLURAL.GROUP`. No name of a built-in kind has a dot. */
 export type CustomKind = `${string}.${string}`;
 
-/** What tells a kind from all others. Several groups may have a kind `Cluster`. */
+/** Identifies a kind uniquely. Several groups may have a kind `Cluster`. */
 export type KindId = KindName | CustomKind;
 
 export interface ObjectTypes extends BuiltInTypes {
@@ -174,7 +174,7 @@ export interface KubernetesObject {
 
 /** The names of a kind in the API and in the store. */
 export interface KindNames {
-  /** As objects say it. */
+  /** As in the `kind` field of objects. */
   readonly kind: string;
   /** Empty for the core group. */
   readonly group: string;

@@ -1,4 +1,4 @@
-// Reads what somebody sent as an object of a kind: in the form of its schema, or with words about what is wrong.
+// Reads a client's input as an object of a kind: returns it in the form of its schema, or the errors.
 
 import { formatFieldErrors } from './rules/field-errors.ts';
 import type { FieldError } from './rules/field-errors.ts';

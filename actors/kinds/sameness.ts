@@ -5,7 +5,7 @@ import type { KindId } from './kinds.ts';
 import { sameValue } from './rules/field-rules.ts';
 import { sameJson } from './values/canonical-json.ts';
 
-/** An empty list means nothing in built-in kinds. What it means in those of users, only they know. */
+/** In built-in kinds, an empty list equals a missing one. In custom kinds its meaning is unknown. */
 export const samenessOf = <K extends KindId>({
   schema,
 }: Pick<NamedKind<K>, 'schema'>): ((one: unknown, other: unknown) => boolean) =>

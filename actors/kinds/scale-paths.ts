@@ -1,4 +1,4 @@
-// Where an object says how many copies it wants and has.
+// The paths of an object's desired and current replica counts, for the scale subresource.
 
 import { setOwnField } from './schema/own-field.ts';
 
@@ -7,7 +7,7 @@ type Path = readonly string[];
 export interface ScalePaths {
   readonly wanted: Path;
   readonly present: Path;
-  /** A selector of the copies, as text. */
+  /** The selector of the replicas, as a string. */
   readonly selector?: Path;
 }
 

@@ -21,17 +21,17 @@ export interface ServedKind extends NamedKind {
   readonly form?: OtherForm<KindId>;
   /** False for a stored form that is not served; default yes. */
   readonly isServed?: boolean;
-  /** What everybody is told who asks for it in this version. */
+  /** The deprecation warning for every request in this version. */
   readonly deprecation?: string;
-  /** The revision of the definition that a user brought. Objects from before may lack its defaults. */
+  /** The revision of the kind's CustomResourceDefinition. Older objects may lack its defaults. */
   readonly definedAt?: number;
-  /** The server that converts objects between versions. Without one, versions differ by their name only. */
+  /** The conversion webhook. Without one, versions differ only by their name. */
   readonly converter?: WebhookConversion | undefined;
   /** Its definition is being deleted, so there are no new objects. */
   readonly isEnding?: boolean;
 }
 
-/** The kinds that a peer serves. The table is a value: when users bring kinds, there is a new one. */
+/** The kinds that a peer serves. The table is immutable: when custom kinds change, there is a new one. */
 export interface ServedKinds {
   /** In the same order at each peer: the stored forms first, then the others. */
   readonly all: readonly ServedKind[];
@@ -41,7 +41,7 @@ export interface ServedKinds {
   readonly at: (group: string, version: string, plural: string) => ServedKind | undefined;
   /** The form in which objects of a kind are stored; undefined when nobody defines the kind any more. */
   readonly stored: (id: KindId) => ServedKind | undefined;
-  /** The kind that a reference means, in any version of its group. */
+  /** The kind that a reference names, in any version of its group. */
   readonly ofReference: (apiVersion: string, kind: string) => KindId | undefined;
 }
 
@@ -50,7 +50,7 @@ const placeOf = (group: string, version: string, plural: string): string =>
 
 const groupOf = (apiVersion: string): string => apiVersion.split('/').slice(0, -1).join('/');
 
-/** The table of these kinds. Where two have the same place or name, it belongs to the first. */
+/** The table of these kinds. If two have the same path or name, the first wins. */
 export function servedKindsOf(forms: readonly ServedKind[]): ServedKinds {
   const byPlace = new Map<string, ServedKind>();
   const byName = new Map<string, KindId>();
@@ -92,7 +92,7 @@ function formsOf(kind: KindName): readonly ServedKind[] {
 
 const builtIn = kindNames.map(formsOf);
 
-/** The kinds that every zone has. */
+/** The built-in kinds. */
 export const builtInKinds: ServedKinds = servedKindsOf([
   ...builtIn.flatMap(([stored]) => [stored!]),
   ...builtIn.flatMap(([, ...others]) => others),
@@ -108,9 +108,7 @@ export function asServed(served: ServedKind, object: KubernetesObject): Kubernet
   return isOld ? asDefined(served, named) : named;
 }
 
-/**
- * An object of a user's kind as if it was written here now: without fields that are not defined, and with all defaults.
- */
+/** A custom resource as if it were written now: pruned, and with all defaults. */
 export function asDefined(
   { schema, strategy }: ServedKind,
   object: KubernetesObject,

@@ -313,7 +313,7 @@ function verdict<K extends KindId>(
   { warnings }: Read<K>,
   validate: () => readonly FieldError[],
 ): Prepared<K> {
-  // Users' schemas limit their errors themselves: valid objects make some too, in the branches of `anyOf`.
+  // Custom schemas limit their errors themselves: valid objects produce some too, in the branches of `anyOf`.
   const found = typeof schema === 'string' ? withErrorLimit(validate) : validate();
   const errors = withoutRepeats(found.slice(0, ERRORS_LIMIT));
   if (errors.length === 0) return { ok: true, object, warnings };

@@ -32,7 +32,7 @@ export function exactMean(count: number, at: (index: number) => number): number 
   return parts.value;
 }
 
-/** The mean of the squared distances from the mean, by Welford's way: exactly 0 where all are equal. */
+/** The variance, by Welford's algorithm: exactly 0 if all values are equal. */
 export function exactVariance(count: number, at: (index: number) => number): number {
   let [mean, squares] = [0, 0];
   for (let index = 0; index < count; index++) {

@@ -1,4 +1,5 @@
-// Groups of series, and what can be worked out for a group part by part. So a peer sends one series for thousands.
+// Partial aggregation: groups of series, and the aggregates that can be computed in parts, so that a peer sends one
+// series instead of thousands.
 
 import { ExactSum } from './exact-sum.ts';
 import { chosenLabels, isNameLabel, labelsKey, METRIC_NAME, type Labels } from './labels.ts';
@@ -42,7 +43,7 @@ export const ofParts: Readonly<Record<Fold['by'], (values: Float64Array) => numb
   max: (values) => extreme(values, (a, b) => a > b),
 };
 
-/** Those values that the series have at this step, in `room`. */
+/** The values that the series have at this step, written into the buffer `room`. */
 export function presentAt(
   all: readonly { readonly values: Float64Array }[],
   step: number,
@@ -58,7 +59,10 @@ const counted = ({ labels, values }: LeafSeries): LeafSeries => ({
   values: values.map((value) => (value === NO_VALUE ? NO_VALUE : 1)),
 });
 
-/** Adds series to the results for their groups. Metrics stay apart: their names go at the very end of a question. */
+/**
+ * Adds series to the results for their groups. Metrics stay separate, because their names are dropped only at the very
+ * end of a query.
+ */
 export function foldInto(
   results: Map<string, LeafSeries>,
   fold: Fold,

@@ -8,7 +8,10 @@ export type Labels = readonly string[];
 
 export const METRIC_NAME = '__name__';
 
-/** Tells a namespace from a later one of the same name. Stored series have it and matchers see it; no answer shows it. */
+/**
+ * Distinguishes a namespace from a later one of the same name. Stored series have it and matchers see it; no result
+ * shows it.
+ */
 export const NAMESPACE_UID = '__namespace_uid__';
 
 /** Labels from pairs in any order. Of a name that comes twice, the last counts. */
@@ -38,7 +41,7 @@ export function chosenLabels(labels: Labels, wanted: (name: string) => boolean):
   return chosen;
 }
 
-/** As answers have them. */
+/** The labels as results show them. */
 export const shownLabels = (stored: Labels): Labels =>
   chosenLabels(stored, (name) => name !== NAMESPACE_UID);
 
@@ -71,7 +74,7 @@ export function compareLabels(a: Labels, b: Labels): number {
   return a.length - b.length;
 }
 
-/** What a metric is called and measures. What is calculated from it is no longer that. */
+/** The labels that name and describe a metric. They do not apply to values computed from it. */
 export const isNameLabel = (name: string): boolean =>
   name === METRIC_NAME || name === '__type__' || name === '__unit__';
 

@@ -1,4 +1,4 @@
-// From stored samples to the answer of a leaf. Each peer does this for its own series.
+// Evaluates a leaf query on stored samples. Each peer does this for its own series.
 
 import {
   NO_VALUE,

@@ -1,4 +1,4 @@
-// The port between the language and the samples: what a peer is asked, and what it answers.
+// Leaf queries, the port between PromQL and the sample store: what a peer is asked, and what it returns.
 
 import type { Labels } from './labels.ts';
 import type { Matcher } from './matchers.ts';
@@ -12,12 +12,12 @@ export const NO_VALUE = -1.5e-323;
 
 /** How long a sample counts as the newest one. */
 export const LOOKBACK_MS = 300_000;
-/** How many series may answer one question, over all peers and leaves. */
+/** The maximum number of series that one query may read, over all peers and leaves. */
 export const SERIES_LIMIT = 10_000;
-/** How many values they may have together: series times steps, and single samples. */
+/** The maximum number of values in those series: series times steps, plus raw samples. */
 export const VALUES_LIMIT = 3_000_000;
 
-/** The moments to answer for: from the first on in equal steps, none after the last. One moment has `stepMs` 0. */
+/** The evaluation times: from the start in equal steps, none after the end. An instant query has `stepMs` 0. */
 export interface Steps {
   readonly startMs: number;
   readonly endMs: number;
@@ -70,7 +70,7 @@ export const FOLDS = ['sum', 'count', 'min', 'max'] as const;
 export interface Fold {
   readonly by: (typeof FOLDS)[number];
   readonly labels: readonly string[];
-  /** By all labels but those. */
+  /** Group by all labels except these. */
   readonly without: boolean;
 }
 
@@ -115,7 +115,7 @@ export interface StoredSeries {
   readonly lookbackMs?: number;
 }
 
-/** Who did not answer, or answered only a part: sentences for the asker, such as `p7 did not answer`. */
+/** Warnings for the user about peers that did not respond, or only in part, such as `p7 did not answer`. */
 export type Missing = readonly string[];
 
 export interface MetricDescription {
@@ -126,17 +126,17 @@ export interface MetricDescription {
 }
 
 /**
- * All peers' samples. Each promise is rejected with a `QuestionError` when more than `SERIES_LIMIT` series or
- * `VALUES_LIMIT` values would answer, since a sum over a part of them is wrong. A peer that is silent is no error: it is
- * missing. The matchers of a question already leave out what the asker may not read. `user` is charged for the
- * memory: see `OpenBudget`.
+ * The samples of all peers. Each promise rejects with a `QuestionError` if more than `SERIES_LIMIT` series or
+ * `VALUES_LIMIT` values would be returned, since a sum over a part of them would be wrong. An unreachable peer is no
+ * error: it is reported as missing. A query's matchers already exclude what the user may not read. `user` is charged
+ * for the memory: see `OpenBudget`.
  */
 export interface LeafSource {
   /** For evaluating a query, from the same memory as reading its series. */
   readonly openBudget: OpenBudget;
   /**
-   * One list of series for each question, in their order. Series without a value are left out. Several peers may know
-   * the same series, for example when a pod has moved: each one's answer is handed over, and the evaluator joins them.
+   * One list of series for each leaf query, in order. Series without a value are left out. Several peers may have the
+   * same series, for example when a pod has moved: each peer's result is returned, and the evaluator merges them.
    */
   readonly answer: (
     questions: readonly LeafQuestion[],

@@ -1,4 +1,4 @@
-// Which series a selector means: `{namespace="shop", pod=~"web-.*"}`.
+// Label matchers: which series a selector matches, as in `{namespace="shop", pod=~"web-.*"}`.
 
 import { labelPattern, matchWork } from './label-pattern.ts';
 import { labelValue, METRIC_NAME, type Labels } from './labels.ts';

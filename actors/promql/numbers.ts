@@ -1,8 +1,8 @@
-// Numbers as texts: in questions, in labels such as `le`, and in answers.
+// Parses and formats numbers: in queries, in labels such as `le`, and in results.
 
 const words: Readonly<Record<string, number>> = { inf: Infinity, infinity: Infinity, nan: NaN };
 
-/** Whether a word of a question is a number: `Inf` and `NaN`, in any case. */
+/** Whether an identifier in a query is a number: `Inf` or `NaN`, in any case. */
 export const isNumberWord = (text: string): boolean => /^(inf|nan)$/i.test(text);
 
 /** A number as Go reads it, with `0x1f`, `0755` and `1_000`. NaN if the text is none. */
@@ -16,7 +16,7 @@ export function numberOf(text: string): number {
     : NaN;
 }
 
-/** As answers show a value: `0.5`, `1e+21`, `+Inf`. */
+/** Formats a value as results show it: `0.5`, `1e+21`, `+Inf`. */
 export function numberText(value: number): string {
   if (!Number.isFinite(value)) return Number.isNaN(value) ? 'NaN' : value > 0 ? '+Inf' : '-Inf';
   if (Object.is(value, -0)) return '-0';

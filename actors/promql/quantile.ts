@@ -1,4 +1,4 @@
-// The value below which a share of values lies, weighted between two neighbours.
+// The quantile of a set of values, interpolated between two neighbours.
 
 /** NaN sorts before all numbers, as PromQL wants it. */
 export function quantileOf(share: number, values: Float64Array): number {

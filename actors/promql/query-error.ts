@@ -1,4 +1,4 @@
-// A question that cannot be answered, with what the asker can do about it.
+// The error of a PromQL query that cannot be evaluated, with what the user can do about it.
 
 /** Messages quote queries and labels, which may be long. The middle of a longer one is left out. */
 const MESSAGE_LIMIT = 1_000;
@@ -21,7 +21,7 @@ export class QuestionError extends Error {
 /** The query is refused because of other queries, and may succeed later. */
 export class OverloadError extends QuestionError {}
 
-/** The same, about one place of the question's text: `1:5: ...` is the fifth letter of the first line. */
+/** The same error, for a position in the query's text: `1:5: ...` is the fifth character of the first line. */
 export function errorAt(text: string, at: number, problem: string): QuestionError {
   return new QuestionError(`${placeIn(text, at)}: ${problem}`);
 }

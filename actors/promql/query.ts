@@ -1,4 +1,4 @@
-// The face of the language: a question in PromQL, and its answer from the samples of all peers.
+// The entry point of the PromQL engine: evaluates a query on the samples of all peers.
 
 import { Evaluation, type Later, type Notes } from './evaluation/evaluation.ts';
 import { plannerOf } from './evaluation/plan.ts';
@@ -18,7 +18,7 @@ export interface Question {
   readonly text: string;
   /** One step (`stepMs` 0) for an instant, several for a graph. */
   readonly steps: Steps;
-  /** The asker may read series that fit all matchers of one of these lists. Default: all series. */
+  /** The user may read series that match all matchers of one of these lists. Default: all series. */
   readonly readable?: readonly (readonly Matcher[])[];
   /** How long a sample counts as the newest one. */
   readonly lookbackMs?: number;
@@ -49,7 +49,7 @@ export interface Answer extends Notes {
   readonly missing: Missing;
 }
 
-/** Rejects with a `QuestionError` for what is wrong with the question or too much. */
+/** Rejects with a `QuestionError` if the query is invalid or exceeds a limit. */
 export async function answerQuestion(
   source: Pick<LeafSource, 'answer'>,
   question: Question,

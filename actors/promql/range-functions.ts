@@ -22,7 +22,7 @@ const valueAt =
     values[first + index]!;
 const valuesOf = ({ values, first, end }: Window): Float64Array => values.subarray(first, end);
 
-/** How much a counter has risen, if what it lost by starting anew is added. */
+/** How much a counter has increased, corrected for resets. */
 function rise({ values, first, end }: Window, isCounter: boolean): number {
   let risen = values[end - 1]! - values[first]!;
   if (!isCounter) return risen;
@@ -33,8 +33,8 @@ function rise({ values, first, end }: Window, isCounter: boolean): number {
 }
 
 /**
- * The rise over the whole range, although samples rarely lie at its ends: it is drawn on to an end that is about one
- * distance of samples away, else by half a distance, and never to where a counter would be below zero.
+ * The increase over the whole range, although samples rarely lie at its ends. It is extrapolated to an end that is
+ * about one sample interval away, otherwise by half an interval, and never to where a counter would be below zero.
  */
 function extrapolated(window: Window, isCounter: boolean, seconds = 1): number {
   const { times, values, first, end, startMs, endMs } = window;
@@ -59,7 +59,7 @@ function lastStep(window: Window, isCounter: boolean): readonly [number, number]
   return [started ? last : last - before, (times[end - 1]! - times[end - 2]!) / 1000];
 }
 
-/** The place of the value that is best, as the comparison sees it. */
+/** The index of the best value according to the comparison. */
 function placeOf(
   { values, first, end }: Window,
   better: (a: number, b: number) => boolean,

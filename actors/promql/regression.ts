@@ -1,11 +1,11 @@
-// The straight line that fits samples best.
+// Linear regression: the straight line that fits samples best.
 
 import { ExactSum } from './exact-sum.ts';
 
 export interface Line {
-  /** By the second. */
+  /** Per second. */
   readonly slope: number;
-  /** At the asked moment. */
+  /** The value at the requested time. */
   readonly height: number;
 }
 

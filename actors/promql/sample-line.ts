@@ -1,4 +1,4 @@
-// A sample as one line of Prometheus' text format, for a Prometheus that keeps it elsewhere or longer.
+// Formats a sample as one line of Prometheus' text format, for federation by another Prometheus.
 
 import { labelPairs, labelValue, METRIC_NAME, type Labels } from './labels.ts';
 import { numberText } from './numbers.ts';
@@ -6,7 +6,7 @@ import { numberText } from './numbers.ts';
 /** Names that every release of Prometheus reads. */
 const PLAIN_METRIC = /^[a-zA-Z_:][\w:]*$/;
 const PLAIN_LABEL = /^[a-zA-Z_]\w*$/;
-/** Whoever reads the text gives them values of its own if they are missing. */
+/** The scraper fills in values of its own for these labels if they are missing. */
 const FILLED_IN = ['instance', 'job'];
 
 const escaped = (text: string): string =>

@@ -71,7 +71,7 @@ export function firstAddress({ address, bits }: Cidr): Address {
   return family.networkAddressFromCIDR(`${address.toString()}/${bits}`);
 }
 
-/** The address at a place in a range, counted from its first one. */
+/** The address at an offset from the start of a range. */
 export function addressAt(range: Cidr, place: number): Address {
   const bytes = firstAddress(range).toByteArray();
   let left = place;

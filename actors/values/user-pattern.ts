@@ -7,7 +7,7 @@ export interface UserPattern {
   readonly ok: true;
   /** Whether it is found anywhere in the text. */
   readonly test: (text: string) => boolean;
-  /** What it finds, with the place behind it. */
+  /** The matches, each with its end position. */
   readonly findings: (text: string) => Iterable<Finding>;
   /** What its groups find, by number or name, empty for one that found nothing. Undefined if the pattern is not found. */
   readonly groups: (text: string) => ((group: string) => string) | undefined;

@@ -1,6 +1,6 @@
 // API aggregation: proxies requests to the extension API servers that APIServices name.
 //
-//   request --> who? may they? (here) --> APIService of its group and version? --> the server, told who asks
+//   request --> authenticate, authorize (here) --> APIService of its group and version? --> the server, with the user
 
 import { AVAILABLE } from '../../kinds/apiregistration/api-service.ts';
 import type { Stored } from '../../kinds/kinds.ts';

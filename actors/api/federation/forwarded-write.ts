@@ -1,8 +1,8 @@
 // Forwards a write to the home zone of its namespace, and responds once this zone has mirrored the result.
 //
-//   request --> home --refused, or a dry run--> its answer
-//                    --done--> the copy here shows it --> the copy
-//                                    '--not in time--> its answer, with a warning
+//   request --> home zone --refused, or a dry run--> its response
+//                         --done--> mirrored back here --> the mirrored object
+//                                         '--not in time--> the home zone's response, with a warning
 
 import { prefixEnd } from '../../../consensus/index.ts';
 import type { Ties } from '../../../mesh/index.ts';

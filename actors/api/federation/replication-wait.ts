@@ -1,8 +1,8 @@
 // Waits until another zone has mirrored a user's write to a shared namespace, so that the write survives the loss of
 // the home zone.
 //
-//   written here --another zone is heard--> asked whether it has that --in time--> the answer
-//                '--none is heard, or none has it in time--> the answer, with a warning
+//   written here --another zone is reachable--> ask whether it has the write --in time--> the response
+//                '--none is reachable, or none has it in time--> the response, with a warning
 
 import { z } from 'zod';
 import { askZone } from '../../../mesh/index.ts';

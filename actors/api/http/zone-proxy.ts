@@ -2,8 +2,8 @@
 // to this peer's own TLS server.
 //
 //   connection --no other zones--> TLS server
-//              --hello names this zone, a host, or nothing--> the same, with the bytes that were looked at
-//              --hello names another zone--> that zone, end to end
+//              --ClientHello names this zone, a host, or nothing--> the same, with the bytes that were inspected
+//              --ClientHello names another zone--> that zone, end to end
 
 import type { Server, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';

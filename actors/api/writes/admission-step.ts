@@ -1,6 +1,6 @@
 // The admission step of a write: runs webhooks and policies on what a request would write, before it is committed.
 //
-//   make or decide --> anybody concerned? --no--> committed
+//   make or decide --> does a webhook or policy match? --no--> committed
 //                          | yes: with the newest data
 //                      mutate --> prepared again, by all rules --> validate --> committed
 

@@ -1,4 +1,4 @@
-// What a Job may ask of the queue for batch work: all pods at once, and to give way to services.
+// A Job's annotations for the batch queue: gang scheduling, and yielding to services.
 
 import type { Job } from 'kubernetes-types/batch/v1.d.ts';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
@@ -11,7 +11,7 @@ import { parseIndexRanges } from './index-ranges.ts';
 
 /** With `"true"`, the pods that a Job wants at once start together or not at all. */
 export const GANG = 'skein.dev/gang';
-/** With `"true"`, pods of services with the same priority may take the place of the Job's pods. */
+/** With `"true"`, service pods of the same priority may preempt the Job's pods. */
 export const GIVES_WAY = 'skein.dev/gives-way';
 
 const WISHES = [GANG, GIVES_WAY];
@@ -28,7 +28,7 @@ const asks = (pod: Readonly<Pod>, wish: string): boolean =>
 export const isInGang = (pod: Readonly<Pod>): boolean => asks(pod, GANG);
 export const givesWay = (pod: Readonly<Pod>): boolean => asks(pod, GIVES_WAY);
 
-/** The annotations that a Job hands on to its pods, so that each pod tells by itself. */
+/** The annotations that a Job passes on to its pods, so that each pod can be evaluated by itself. */
 export const wishesOf = ({ metadata }: Readonly<Job>): Readonly<Record<string, string>> =>
   Object.fromEntries(
     WISHES.flatMap((wish) => {
@@ -37,7 +37,7 @@ export const wishesOf = ({ metadata }: Readonly<Job>): Readonly<Record<string, s
     }),
   );
 
-/** A word that would have no effect is refused. */
+/** A value that would have no effect is refused. */
 export const validateWishes = (
   metadata: Readonly<ObjectMeta> | undefined,
   path: string,
@@ -49,7 +49,7 @@ export const validateWishes = (
       : [notSupported(`${path}.annotations[${wish}]`, said, ['true', 'false'])];
   });
 
-/** Whether the pod had to end for another, as its Job had offered. That is no failure of the Job. */
+/** Whether the pod was preempted, as its Job had offered. That does not count as a failure of the Job. */
 export function hasMadeRoom(pod: Readonly<Pod>): boolean {
   const condition = findCondition(pod.status?.conditions, 'DisruptionTarget');
   return condition?.reason === 'PreemptionByScheduler' && (givesWay(pod) || isInGang(pod));

@@ -1,7 +1,7 @@
 // Reads the schedule of a CronJob: five cron fields, a word such as @daily, or @every with a duration.
 //
-// It takes what Kubernetes takes, and refuses the rest in its words. Libraries refuse `15/3`, and run what falls into a
-// missing hour.
+// It accepts what Kubernetes accepts, and refuses the rest with Kubernetes' messages. Existing libraries refuse `15/3`,
+// and run jobs that fall into an hour that a clock change skips.
 
 export interface CronFields {
   readonly minutes: ReadonlySet<number>;

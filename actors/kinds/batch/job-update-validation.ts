@@ -52,7 +52,7 @@ const isWaiting = (next: Readonly<Job>, { spec, status }: Readonly<Job>): boolea
 const isSuspended = ({ conditions = [] }: JobStatus): boolean =>
   conditions.some(({ type, status }) => type === 'Suspended' && status === 'True');
 
-/** The new template with the old resources, labels, annotations and settings for scheduling. */
+/** The new template with the old resources, labels, annotations and scheduling settings. */
 function withOldWishes(next: PodTemplateSpec, old: PodTemplateSpec): PodTemplateSpec {
   const spec: PodSpec = { ...next.spec! };
   const [nodeAffinity, others] = [old.spec?.affinity?.nodeAffinity, { ...next.spec?.affinity }];

@@ -23,7 +23,7 @@ export interface PodCertificateRequest {
     nodeName: string;
     nodeUID: string;
     maxExpirationSeconds?: number;
-    /** DER, in base64. It carries the public key, and shows that whoever asks has the private one. */
+    /** DER, in base64. It carries the public key, and proves that the requester has the private key. */
     stubPKCS10Request: string;
     unverifiedUserAnnotations?: Record<string, string>;
   };

@@ -52,7 +52,7 @@ export const clusterTrustBundleKind: KindDefinition<'ClusterTrustBundle'> = {
   },
 };
 
-/** The name begins with that of the signer, so nobody takes a name that belongs to another one. */
+/** A bundle's name begins with its signer's name, so that no signer can take another signer's names. */
 export function bundleNameProblems(name: string, signer: string): readonly string[] {
   if (signer === '') {
     return name.includes(':')

@@ -1,4 +1,5 @@
-// Validates what a signer answers to a PodCertificateRequest: once, and with a certificate that fits the request.
+// Validates a signer's response to a PodCertificateRequest: it is written once, and its certificate must match the
+// request.
 
 import type { X509Certificate } from 'node:crypto';
 import type { Condition } from '../meta/conditions.ts';

@@ -30,7 +30,7 @@ export function validateSignerName(name: string, path: string): Errors {
   return invalidBecause(path, name, problems);
 }
 
-/** What a pod tells its signer. */
+/** Validates the annotations that a pod passes to its signer. */
 export function validateSignerNotes(
   notes: Readonly<Record<string, string>> | undefined,
   path: string,

@@ -77,8 +77,8 @@ export const persistentVolumeKind: KindDefinition<'PersistentVolume'> = {
 };
 
 /**
- * Only nodes say where a volume is mounted, and they write without this. A manifest that replaces the volume must not
- * free it for others.
+ * Only nodes record where a volume is mounted, and their writes skip this step. A manifest that replaces the volume
+ * must not free it for other nodes.
  */
 function setMounts({ metadata }: PersistentVolume, nodes: string | undefined): void {
   if (metadata === undefined || metadata.annotations?.[MOUNTED_ON] === nodes) return;

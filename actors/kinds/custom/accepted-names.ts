@@ -1,4 +1,4 @@
-// Whether a definition may have its names: no two kinds of a group may share one. The result is its status.
+// Decides a definition's accepted names: no two kinds of a group may share a name. The result is its status.
 
 import type {
   CustomResourceDefinition,

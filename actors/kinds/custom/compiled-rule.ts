@@ -1,4 +1,4 @@
-// One rule of `x-kubernetes-validations`, compiled: its condition and the words for its refusal.
+// One compiled rule of `x-kubernetes-validations`: its condition and its error message.
 
 import type { ValidationRule } from 'kubernetes-types/apiextensions/v1.d.ts';
 import { compileExpression } from '../../cel/expression.ts';

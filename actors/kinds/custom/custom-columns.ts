@@ -1,4 +1,4 @@
-// The columns of a user's kind in `kubectl get`.
+// The printer columns of a custom kind in `kubectl get`.
 
 import type { CustomResourceColumnDefinition } from 'kubernetes-types/apiextensions/v1.d.ts';
 import { ageColumn, ageSince, nameColumn } from '../columns.ts';

@@ -1,4 +1,4 @@
-// The kinds that a definition brings: one for each version that it serves.
+// The custom kinds of a CustomResourceDefinition: one for each version that it serves.
 
 import type {
   CustomResourceDefinition,
@@ -65,7 +65,7 @@ function versionOf(
   const id: CustomKind = `${spec.names.plural}.${spec.group}`;
   const served: ServedKind = {
     id,
-    // Objects are read and judged in the version that was asked for, and converted when they are written.
+    // Objects are read and validated in the requested version, and converted when they are written.
     get stored() {
       return served;
     },

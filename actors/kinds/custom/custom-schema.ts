@@ -1,4 +1,4 @@
-// What the schema of a definition makes of objects: it drops what it does not know, fills in defaults, and judges.
+// Applies a CustomResourceDefinition's schema to objects: pruning, defaulting and validation.
 
 import type { ObjectSchema } from '../kind-definition.ts';
 import type { KubernetesObject } from '../kinds.ts';
@@ -20,7 +20,7 @@ export interface VersionSchema {
 
 export interface CustomSchema extends Omit<ObjectSchema, 'written'> {
   readonly setDefaults: (object: KubernetesObject) => void;
-  /** What is wrong with an object. What an update leaves as it was is not judged again. */
+  /** Validates an object. Values that an update leaves unchanged are not validated again (ratcheting). */
   readonly problems: (
     next: Readonly<KubernetesObject>,
     old: Readonly<KubernetesObject> | undefined,
@@ -30,7 +30,7 @@ export interface CustomSchema extends Omit<ObjectSchema, 'written'> {
 /** The most errors that are reported for one object. */
 const ERRORS_LIMIT = 100;
 
-/** After these errors, rules might fail for reasons that nobody understands. */
+/** After these errors, CEL rules might fail for confusing reasons. */
 const STOPPING: ReadonlySet<FieldErrorReason> = new Set<FieldErrorReason>([
   'FieldValueNotSupported',
   'FieldValueRequired',

@@ -1,4 +1,5 @@
-// What a value was before an update, found by the schema: fields by name, items of a keyed list by their keys.
+// Correlates a value with its state before an update, by the schema: fields by name, items of a keyed list by their
+// keys.
 
 import { sameJson } from '../values/canonical-json.ts';
 import type { StructuralSchema } from './structural-schema.ts';

@@ -1,4 +1,4 @@
-// Copies what a schema knows of an object, and tells what it does not know.
+// Pruning: copies the fields of an object that its schema knows, and reports the unknown ones.
 
 import { wrongType } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
@@ -73,7 +73,7 @@ function copyFields(
   return copy;
 }
 
-/** `isKept`: whether this is part of a list whose items keep what nobody knows. */
+/** `isKept` says whether this is part of a list whose items preserve unknown fields. */
 function copyValue(
   walk: Walk,
   value: unknown,
@@ -98,7 +98,7 @@ export function isFullyKnown(schema: StructuralSchema, value: unknown): boolean 
   return walk.unknownFields.length === 0;
 }
 
-/** Reads an object of a user's kind. What a value may be is judged later, when defaults are there. */
+/** Reads a custom resource. Its values are validated later, after defaulting. */
 export function pruned(schema: StructuralSchema, given: unknown): SchemaVerdict {
   const walk: Walk = { unknownFields: [], malformed: [] };
   if (!isObject(given)) walk.malformed.push(wrongType('', given, 'object'));

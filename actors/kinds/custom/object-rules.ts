@@ -1,4 +1,4 @@
-// Runs the rules that users wrote into a schema, on every value that has some.
+// Evaluates a schema's CEL rules (`x-kubernetes-validations`) on every value that has any.
 
 import type { ValidationRule } from 'kubernetes-types/apiextensions/v1.d.ts';
 import { Budget } from '../../cel/budget.ts';
@@ -33,7 +33,7 @@ export interface RuleTree {
   readonly items?: RuleTree;
 }
 
-/** Undefined where nobody wrote rules. */
+/** Undefined if the schema has no rules. */
 export function compileRules(
   schema: StructuralSchema,
   isWhole = isResource(schema),
@@ -71,7 +71,7 @@ interface Run {
 /** No further rules run. */
 class OutOfBudget extends Error {}
 
-/** What a value was before. `isKept`: whether it, or else what it is a part of, is as before. */
+/** A value's old state. `isKept` says whether the value, or else the value that contains it, is unchanged. */
 interface Before {
   readonly earlier: Earlier | undefined;
   readonly isKept: () => boolean;
@@ -169,7 +169,7 @@ function runRule(
   if (usesOld ? old === undefined && !isOptional : before.isKept()) return;
   const variables = {
     self: value,
-    /** Read when a rule asks for it, as an old value may not fit the type of today. */
+    /** Read only when a rule uses it, since an old value may not fit the current type. */
     get oldSelf() {
       if (!isOptional) return old;
       return old === undefined ? Optional.none : new Optional(readJson(old, type));
@@ -220,7 +220,9 @@ function runTree(run: Run, tree: RuleTree, value: unknown, before: Before, path:
   }
 }
 
-/** What the rules say of a value. Those that do not compare are not asked about what an update leaves as it was. */
+/**
+ * The rules' errors for a value. Rules without `oldSelf` are not evaluated for values that an update leaves unchanged.
+ */
 export function ruleErrors(
   tree: RuleTree,
   value: unknown,

@@ -1,4 +1,4 @@
-// The numbers of copies in an object of a user's kind must be numbers that a Scale can say.
+// Validates that the replica counts in a custom resource are numbers that a Scale can hold.
 
 import { invalid } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';

@@ -1,4 +1,4 @@
-// Fills in what a schema says of missing fields, at any depth.
+// Defaulting: fills in a schema's defaults for missing fields, at any depth.
 
 import { setOwnField } from '../schema/own-field.ts';
 import type { StructuralSchema } from './structural-schema.ts';

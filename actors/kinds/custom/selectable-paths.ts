@@ -1,4 +1,4 @@
-// The fields of a user's kind that field selectors can use.
+// The fields of a custom kind that field selectors can use.
 
 import type { SelectableField } from 'kubernetes-types/apiextensions/v1.d.ts';
 import type { KindForm } from '../kind-definition.ts';

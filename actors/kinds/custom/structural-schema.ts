@@ -1,10 +1,10 @@
-// The schema of a user's kind, as its objects are read and judged by it.
+// The structural schema of a custom kind, by which its objects are read and validated.
 
 import type { ValidationRule } from 'kubernetes-types/apiextensions/v1.d.ts';
 import type { ValueSchema } from '../../cel/schema-type.ts';
 import { setOwnField } from '../schema/own-field.ts';
 
-/** A schema without its words: descriptions are half of most definitions, and only documents need them. */
+/** A schema without its descriptions: they are half of most definitions, and only OpenAPI documents need them. */
 export interface StructuralSchema extends ValueSchema {
   readonly properties?: Readonly<Record<string, StructuralSchema>>;
   readonly additionalProperties?: StructuralSchema | boolean;
@@ -81,7 +81,7 @@ export function withoutWords(schema: WrittenSchema): StructuralSchema {
 /** What a schema says of values whose fields it does not name: `additionalProperties: true`. */
 const ANYTHING: StructuralSchema = {};
 
-/** The schema of a field by name, or that of all others; undefined for a field that nobody knows. */
+/** The schema of a named field, or that of additional properties; undefined for an unknown field. */
 export function schemaOfField(
   { properties, additionalProperties }: StructuralSchema,
   name: string,

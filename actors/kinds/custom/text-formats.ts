@@ -1,4 +1,4 @@
-// The formats that a schema may ask of texts, as Kubernetes reads them.
+// The string formats that a schema may require, as Kubernetes interprets them.
 
 import { parseCidr } from '../../values/cidr.ts';
 import { isIpAddress, isOldIpAddress } from '../../values/ip-addresses.ts';

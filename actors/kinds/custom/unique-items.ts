@@ -9,7 +9,7 @@ import type { StructuralSchema } from './structural-schema.ts';
 const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
-/** The second of equal values; the third is not told. */
+/** The index of the second of equal values; a third is not reported. */
 function repeated(values: readonly unknown[]): readonly number[] {
   const times = new Map<string, number>();
   return values.flatMap((value, i) => {

@@ -1,4 +1,4 @@
-// Judges values by a schema, with the words of Kubernetes.
+// Validates values against an OpenAPI schema, with Kubernetes' error messages.
 
 import { sameJson } from '../values/canonical-json.ts';
 import { lengthOf } from '../../cel/characters.ts';
@@ -10,10 +10,10 @@ import type { Earlier } from './earlier-value.ts';
 import type { StructuralSchema } from './structural-schema.ts';
 import { fitsFormat, isKnownFormat } from './text-formats.ts';
 
-/** Errors about the whole value, such as those of `oneOf`, name their place in their text only. */
+/** Errors about the whole value, such as those of `oneOf`, name their path only in their message. */
 const NO_PATH = '<nil>';
 
-/** `matches` counts what was right. Of several alternatives, the errors of the best one are told. */
+/** `matches` counts the checks that passed. Of several alternatives, the errors of the best one are reported. */
 interface Verdict {
   readonly errors: readonly FieldError[];
   readonly matches: number;
@@ -21,7 +21,7 @@ interface Verdict {
 
 type Judge = (schema: StructuralSchema) => Verdict;
 
-/** No further items and fields of a value are judged after so many errors. */
+/** No further items and fields of a value are validated after this many errors. */
 const ERRORS_LIMIT = 100;
 
 /** The most pairs of a value and a schema for one object. With `anyOf` and the like, a value has several. */
@@ -324,8 +324,8 @@ function limitedErrors(
 }
 
 /**
- * What is wrong with a value. What an update leaves as it was is not judged again, so that a stricter schema does not
- * stop changes elsewhere in the object. The paths of errors begin with `base`.
+ * Validates a value. Values that an update leaves unchanged are not validated again (ratcheting), so that a stricter
+ * schema does not block changes elsewhere in the object. The paths of errors begin with `base`.
  */
 export const schemaErrors = (
   schema: StructuralSchema,

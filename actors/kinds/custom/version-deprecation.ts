@@ -1,4 +1,4 @@
-// What users of a deprecated version are told.
+// The warning for users of a deprecated version.
 
 import type { CustomResourceDefinition } from 'kubernetes-types/apiextensions/v1.d.ts';
 import { compareVersions } from '../rules/version-order.ts';

@@ -1,4 +1,4 @@
-// Who acts on the fields of webhook configurations and admission policies.
+// Which component acts on each field of webhook configurations and admission policies.
 
 import type { EffectTable } from './effects.ts';
 

@@ -1,4 +1,4 @@
-// Who acts on the fields of everything that belongs to no pod, volume or Service.
+// Which component acts on each field of the kinds that are not about pods, volumes or Services.
 
 import type { EffectTable } from './effects.ts';
 

@@ -1,4 +1,4 @@
-// Who acts on the fields of definitions that users bring.
+// Which component acts on each field of CustomResourceDefinitions.
 
 import type { EffectTable } from './effects.ts';
 

@@ -1,4 +1,4 @@
-// Who acts on the fields of devices and of the claims on them.
+// Which component acts on each field of devices and their claims.
 
 import type { EffectTable, Idle } from './effects.ts';
 

@@ -1,8 +1,8 @@
 // The types of the tables that say which part of a peer acts on which field.
 
 /**
- * A folder below actors/: `kinds` for what defaults and rules settle. `clients` stands for users and their programs,
- * who read what others write.
+ * A folder below actors/. `kinds` is for fields that defaults and validation handle. `clients` stands for users and
+ * their programs, which read what others write.
  */
 export type Room =
   | 'admission'
@@ -29,7 +29,7 @@ export interface Idle {
   readonly unless?: readonly unknown[];
 }
 
-/** Who acts on the fields of one definition of the schema. Names of fields are separated by spaces. */
+/** Which component acts on the fields of one schema definition. Field names are separated by spaces. */
 export type Effects = { readonly [R in Room]?: string } & {
   readonly nobody?: Readonly<Record<string, Idle>>;
 };

@@ -1,4 +1,4 @@
-// Finds the fields of an object that nobody acts on, so that its user can be told. Pure.
+// Finds the fields of an object that have no effect in Skein, so that its user can be warned. Pure.
 
 import { kindDefinition } from '../kind-table.ts';
 import { isCustom } from '../kinds.ts';
@@ -15,7 +15,7 @@ import { POD_EFFECTS } from './pod-effects.ts';
 import { STORAGE_EFFECTS } from './storage-effects.ts';
 import { WORKLOAD_EFFECTS } from './workload-effects.ts';
 
-/** Who acts on which field, for every definition of the schema that holds what users want. */
+/** Which component acts on which field, for every schema definition that holds desired state. */
 export const EFFECTS: EffectTable = {
   ...POD_EFFECTS,
   ...STORAGE_EFFECTS,
@@ -83,6 +83,6 @@ function* idleIn(definition: string, value: Fields, path: string): Generator<str
 export const hasIdleFields = (kind: KindId): kind is KindName =>
   !isCustom(kind) && leadsToIdle(kindDefinition(kind).schema);
 
-/** A sentence for each field of the object that nobody acts on. */
+/** A warning for each field of the object that has no effect. */
 export const idleFieldsOf = (kind: KindId, object: KubernetesObject): readonly string[] =>
   hasIdleFields(kind) ? [...idleIn(kindDefinition(kind).schema, object as Fields, '')] : [];

@@ -1,4 +1,4 @@
-// Who acts on the fields of Services, their endpoints, and rules about traffic.
+// Which component acts on each field of Services, their endpoints, and traffic rules.
 
 import type { EffectTable } from './effects.ts';
 

@@ -1,4 +1,4 @@
-// Who acts on the fields of a pod, apart from its volumes.
+// Which component acts on each field of a pod, apart from its volumes.
 
 import type { EffectTable, Idle } from './effects.ts';
 

@@ -1,4 +1,4 @@
-// Who acts on the fields of volumes, claims and storage classes.
+// Which component acts on each field of volumes, claims and storage classes.
 
 import type { Effects, EffectTable, Idle } from './effects.ts';
 

@@ -1,4 +1,4 @@
-// Who acts on the fields of the kinds that make pods.
+// Which component acts on each field of the workload kinds.
 
 import type { EffectTable, Idle } from './effects.ts';
 

@@ -1,3 +1,4 @@
-// The annotation of the built-in FlowSchemas and levels: with 'true', their specs follow the program's.
+// The annotation of the built-in FlowSchemas and priority levels: with 'true', their specs are kept at Skein's
+// defaults.
 
 export const AUTO_UPDATE_SPEC = 'apf.kubernetes.io/autoupdate-spec';

@@ -16,7 +16,7 @@ export const isPodTerminating = ({ metadata }: Readonly<Pod>): boolean =>
 /** The reason of the Ready condition that the zone writes for the pods of a lost node. */
 export const NODE_NOT_READY = 'NodeNotReady';
 
-/** The condition of a pod on a silent node that is being replaced, but is kept in case the node returns. */
+/** The condition of a pod on an unreachable node that is being replaced, but is kept in case the node returns. */
 export const SUPERSEDED = 'skein.dev/Superseded';
 
 export const isSuperseded = ({ status }: Readonly<Pod>): boolean =>

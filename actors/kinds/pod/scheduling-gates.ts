@@ -1,4 +1,5 @@
-// The rules of pods with scheduling gates: gates only go, and until then, where the pod may run only gets narrower.
+// The rules for pods with scheduling gates: gates can only be removed, and until then the pod's node constraints can
+// only be narrowed.
 
 import type { NodeSelectorTerm, Pod, PodCondition, PodSpec } from 'kubernetes-types/core/v1.d.ts';
 import { forbidden, invalid } from '../rules/field-errors.ts';

@@ -12,7 +12,7 @@ import { isMirror } from './mirror-pod.ts';
 export const SINGLE_WRITER = 'skein.dev/single-writer';
 
 /**
- * Whether two copies of the pod must never run at once. Never for a static pod, because no other machine runs its
+ * Whether two instances of the pod must never run at once. Never for a static pod, because no other machine runs its
  * manifest.
  */
 export const isSingleWriter = (pod: Readonly<Pod>): boolean => {

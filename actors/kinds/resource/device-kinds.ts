@@ -15,7 +15,7 @@ export interface DeviceToleration {
   tolerationSeconds?: number;
 }
 
-/** What a request asks for, whether it is the only wish or one of several. */
+/** What a request asks for, as its only option or as one of several alternatives. */
 export interface DeviceWish {
   deviceClassName: string;
   selectors?: DeviceSelector[];

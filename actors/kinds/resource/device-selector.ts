@@ -1,4 +1,4 @@
-// Device selectors: expressions in CEL about one device, with the words that Kubernetes gives them.
+// Device selectors: CEL expressions about one device, with the variables that Kubernetes provides.
 //
 //   device.driver == "gpu.example.com" && device.capacity["gpu.example.com"].memory.isGreaterThan(quantity("16Gi"))
 
@@ -14,7 +14,7 @@ import { seenDevice } from './seen-device.ts';
 
 /**
  * More costly selectors are refused. Usual ones cost less than 1,000. Kubernetes allows ten times as much, but here one
- * thread judges a selector for each device.
+ * thread evaluates a selector for each device.
  */
 export const SELECTOR_COST_LIMIT = 100_000;
 /** The memory of the cached selectors, and estimates for one selector and for each of its characters. */

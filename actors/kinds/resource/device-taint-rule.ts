@@ -1,4 +1,4 @@
-// DeviceTaintRule: a taint for devices, from somebody who does not publish them.
+// DeviceTaintRule: taints devices independently of the driver that publishes them.
 
 import { ageColumn, ageSince, column, nameColumn } from '../columns.ts';
 import type { KindDefinition } from '../kind-definition.ts';

@@ -20,7 +20,7 @@ import {
 import { Version } from '../../cel/library/versions.ts';
 
 const DEVICES_LIMIT = 128;
-/** With taints or counters, a device takes more room. */
+/** The limit if devices have taints or counters, which make them larger. */
 const HEAVY_DEVICES_LIMIT = 64;
 const FIELDS_LIMIT = 32;
 const TAINTS_LIMIT = 16;

@@ -70,7 +70,7 @@ function validateOwners(owners: readonly OwnerReference[] | undefined): readonly
 
 const BARE_FINALIZERS = ['orphan', 'foregroundDeletion', 'kubernetes'];
 
-/** For kinds of users, whose finalizers often have no domain. */
+/** For custom kinds, whose finalizers often have no domain. */
 export const validateBareFinalizers = (
   list: string,
   finalizers: readonly string[] | undefined,

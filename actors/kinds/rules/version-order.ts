@@ -1,4 +1,4 @@
-// The order in which clients are told the versions of a group: v2, v1, v1beta2, v1beta1, v1alpha1, then all others.
+// The order in which a group's versions are listed: v2, v1, v1beta2, v1beta1, v1alpha1, then all others.
 
 const STAGES = ['alpha', 'beta', undefined] as const;
 

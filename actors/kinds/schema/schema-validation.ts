@@ -163,7 +163,7 @@ function copyOne(
   return type === 'microtime' ? canonicalTime(value as string, MICROSECOND_DIGITS) : value;
 }
 
-/** The definition of schemas in definitions of users. */
+/** The definition of the schemas inside CustomResourceDefinitions. */
 const SCHEMA = 'apiextensions.v1.JSONSchemaProps';
 
 const SCALAR_NAMES: Readonly<Record<string, string>> = {

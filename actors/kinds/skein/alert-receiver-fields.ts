@@ -1,4 +1,4 @@
-// AlertReceiver: whom the zone tells what is wrong, and how.
+// The fields of AlertReceiver: where the zone sends alerts, and how.
 
 import type { Condition, ObjectMeta } from 'kubernetes-types/meta/v1.d.ts';
 
@@ -7,11 +7,11 @@ export type AlertSeverity = 'warning' | 'critical';
 
 export interface AlertReceiverSpec {
   type?: ReceiverType;
-  /** Where it is told. May be in the Secret instead. */
+  /** Where notifications are sent. May be in the Secret instead. */
   url?: string;
   /** NAMESPACE/NAME of the Secret with `url`, `token`, `username`, `password` or `ca.crt`, as the receiver needs them. */
   secret?: string;
-  /** It hears of alerts that are at least so bad. */
+  /** The minimum severity of the alerts that the receiver gets. */
   severity?: AlertSeverity;
   /** The addresses that get e-mail. */
   to?: string[];

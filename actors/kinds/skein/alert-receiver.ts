@@ -19,11 +19,11 @@ const TYPES: readonly ReceiverType[] = [
   'heartbeat',
 ];
 
-/** Whether it was reached when it was last told something. */
+/** The condition that says whether the last notification reached the receiver. */
 export const REACHED = 'Reached';
 
 const ADDRESSES_LIMIT = 20;
-/** Nothing that could end a line of a letter, or begin a further address. */
+/** Allows nothing that could end a line of an e-mail, or begin another address. */
 const ADDRESS = /^[^\s@<>,;:"()]+@[^\s@<>,;:"()]+$/;
 
 export const alertReceiverKind: KindDefinition<'AlertReceiver'> = {

@@ -1,17 +1,17 @@
-// Placement: over which zones a namespace is spread, and by which rules its copies are shared out.
+// The fields of Placement: over which zones a namespace is spread, and how its replicas are distributed.
 
 import type { Condition, ObjectMeta } from 'kubernetes-types/meta/v1.d.ts';
 
 export interface PlacementSpec {
   /** The zones that have the namespace; absent or empty: all. */
   zones?: string[];
-  /** Where the next copy goes: where it costs least, where fewest run, or to the first zone listed that has room. */
+  /** Where the next replica goes: where it costs least, where fewest run, or to the first listed zone with capacity. */
   prefer?: 'cheapest' | 'even' | 'order';
-  /** So many zones each keep a copy of what has two or more. */
+  /** The minimum number of zones with a replica, for workloads with two or more replicas. */
   atLeast?: number;
-  /** Whether what may run once only follows a lost zone. */
+  /** Whether single writers fail over from a lost zone. */
   singleWriters?: 'stay' | 'move';
-  /** Whether running copies move when that saves enough. */
+  /** Whether running replicas move when that saves enough. */
   rebalance?: 'never' | 'slowly';
   /** In the unit of the nodes' prices; absent: no limit. */
   budgetPerHour?: number;
@@ -19,7 +19,7 @@ export interface PlacementSpec {
 
 export interface PlacementStatus {
   observedGeneration?: number;
-  /** The zone that writes the namespace. */
+  /** The home zone, which accepts writes for the namespace. */
   home?: string;
   conditions?: Condition[];
 }

@@ -11,16 +11,16 @@ import { labelProblems } from '../../values/name-rules.ts';
 import type { PlacementSpec, PlacementStatus } from './placement-fields.ts';
 import { firstIndex } from '../values/first-index.ts';
 
-/** The group of all that Kubernetes does not have. */
+/** The API group of Skein's own kinds. */
 export const SKEIN_GROUP = 'skein.dev';
 
-/** Zones of one charter. */
+/** The maximum number of zones in a charter. */
 export const ZONES_LIMIT = 16;
 
 /** A namespace has one Placement, so it always has the same name. */
 export const PLACEMENT_NAME = 'placement';
 
-/** The zones whose own objects may be replaced by those of the home, as a list with commas. */
+/** The annotation that lists, separated by commas, the zones whose own objects may be replaced by the home zone's. */
 export const ADOPT = 'skein.dev/adopt';
 export const adoptsAt = (placement: KubernetesObject | undefined, zone: string): boolean =>
   (placement?.metadata?.annotations?.[ADOPT] ?? '').split(',').includes(zone);

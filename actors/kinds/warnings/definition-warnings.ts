@@ -1,4 +1,4 @@
-// What the writer of a definition should know: formats that nobody checks, and sets that do not merge.
+// Warnings about CustomResourceDefinitions: formats that are not checked, and sets that do not merge.
 
 import type { CustomResourceDefinition } from 'kubernetes-types/apiextensions/v1.d.ts';
 import { placedSchemas } from '../apiextensions/schema-place.ts';

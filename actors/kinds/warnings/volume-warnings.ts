@@ -40,7 +40,7 @@ const filesOf = (
 const shown = ({ path, source }: File): string =>
   source === '' ? `"${path}"` : `"${path}" (${source})`;
 
-/** More than an answer has room for. */
+/** More than fit in a response. */
 const OVERLAPS_LIMIT = 100;
 
 /** The pairs of files of which one is, or is inside, the other, in the order of the list. */

@@ -79,7 +79,7 @@ async function countedValues(
   return [...counts.values()];
 }
 
-/** Where the peers can aggregate their own series, only their results are left to put together. */
+/** If the peers can aggregate their own series, only their partial results have to be combined. */
 function planFolded(planner: Planner, { name, grouping, inner }: AggregationNode) {
   const by = FOLDS.find((one) => one === name);
   if (by === undefined) return undefined;

@@ -1,4 +1,4 @@
-// What operators do with two numbers.
+// PromQL's binary operators on two numbers.
 
 import { isComparison } from '../syntax/construction.ts';
 
@@ -27,7 +27,9 @@ const comparisons: Readonly<Record<string, (a: number, b: number) => boolean>> =
   '>=': (a, b) => a >= b,
 };
 
-/** The result of two numbers. A comparison gives 1 or 0 if asked for, else what is kept, or `gone`. */
+/**
+ * The result for two numbers. A comparison returns 1 or 0 with `bool`, and otherwise the value that passes, or `gone`.
+ */
 export function workOf(
   operator: string,
   returnsBool: boolean,

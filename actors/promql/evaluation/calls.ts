@@ -1,4 +1,4 @@
-// Functions that give an instant vector.
+// PromQL functions that return an instant vector.
 
 import { isNameLabel, labelsOf, type Labels } from '../labels.ts';
 import { NO_VALUE } from '../leaf.ts';
@@ -15,7 +15,7 @@ import { allScalars, timeOf, type Planner } from './planner.ts';
 import { isRange, planOverRange } from './ranges.ts';
 import { mapped, type Row } from './rows.ts';
 
-/** What one knows of series that are not there: the labels that the selector asked to be equal. */
+/** The labels of the result of `absent`: those of the selector's equality matchers. */
 function absentLabels(node: Expression): Labels {
   if (node.kind !== 'selector') return [];
   const named = node.matchers.filter(({ label }) => !isNameLabel(label));
@@ -54,7 +54,7 @@ function planTimestamp(planner: Planner, node: CallNode): Later<readonly Row[]> 
   return planSelector(planner, asked, 'newest_time');
 }
 
-/** The newest value of each series, or when it was taken. */
+/** The newest value of each series, or its timestamp. */
 export function planSelector(
   planner: Planner,
   { matchers, moment }: Expression & { kind: 'selector' },
@@ -74,7 +74,7 @@ function planElementwise(planner: Planner, node: CallNode): Later<readonly Row[]
   const [asked, ...others] = node.arguments;
   const plain = valueFunctionOf(node.name);
   if (asked === undefined) {
-    // Dates without an argument are those of the steps.
+    // Date functions without an argument use the time of each step.
     const dateAt = (_: unknown, step: number): number => plain!(timeOf(steps, step) / 1000);
     return async () => {
       await budget.spend(10 * count);

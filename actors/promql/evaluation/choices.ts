@@ -12,7 +12,7 @@ const choices = ['topk', 'bottomk', 'limitk', 'limit_ratio'];
 
 export const isChoice = (name: string): boolean => choices.includes(name);
 
-/** By value at a step; NaN comes last whichever way. */
+/** Orders by value at a step; NaN comes last in both directions. */
 export const byValueAt =
   (step: number, way: 1 | -1) =>
   (a: Row, b: Row): number => {
@@ -23,10 +23,10 @@ export const byValueAt =
     return x === y ? 0 : x < y ? -way : way;
   };
 
-/** Beyond so many it is quicker to sort all. */
+/** Beyond this number it is quicker to sort everything. */
 const FEW = 100;
 
-/** The first ones in an order, without sorting all. Of equal ones the earlier wins. */
+/** The first items in an order, without a full sort. On a tie, the earlier item wins. */
 function firstOf(
   rows: readonly Row[],
   size: number,
@@ -43,18 +43,18 @@ function firstOf(
   return first;
 }
 
-/** A place between 0 and 1 that labels always have, whatever else is there. */
+/** A hash of the labels between 0 and 1, independent of other series. */
 function placeOf(labels: Labels): number {
   let hash = 2_166_136_261;
   for (const letter of labelsKey(labels)) {
     hash = Math.imul(hash ^ letter.codePointAt(0)!, 16_777_619);
   }
-  // The last letters have moved only the low bits yet.
+  // The last characters have affected only the low bits so far.
   hash = Math.imul(hash ^ (hash >>> 15), 2_246_822_519);
   return ((hash ^ (hash >>> 13)) >>> 0) / 2 ** 32;
 }
 
-/** The share of places from 0 on, or if it is negative the rest of it. */
+/** Whether the hash is within the ratio from 0 on or, for a negative ratio, in the complement. */
 const isInShare = (place: number, share: number): boolean =>
   share >= 0 ? place < share : place >= 1 + share;
 

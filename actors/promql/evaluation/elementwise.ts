@@ -1,4 +1,4 @@
-// Functions that turn each value into another one.
+// Element-wise PromQL functions, which map each value to another.
 
 const date = (value: number): Date => new Date(Math.trunc(value) * 1000);
 
@@ -58,13 +58,13 @@ export const valueFunctionOf = (name: string): ((value: number) => number) | und
       ? mathFunctions[name]
       : undefined;
 
-/** Those that take numbers besides. They are the same for all series, and may differ from step to step. */
+/** Functions with additional scalar arguments. These are the same for all series, and may differ from step to step. */
 export const boundFunctions: Readonly<
   Record<string, (value: number, numbers: readonly number[]) => number>
 > = {
   clamp: (value, [least, most]) => Math.max(least!, Math.min(most!, value)),
   clamp_min: (value, [least]) => Math.max(least!, value),
   clamp_max: (value, [most]) => Math.min(most!, value),
-  // Halves go up. To divide by the inverse loses less.
+  // Halves round up. Dividing by the inverse loses less precision.
   round: (value, [unit = 1]) => Math.floor(value * (1 / unit) + 0.5) / (1 / unit),
 };

@@ -1,4 +1,4 @@
-// One question on its way: what it asks of the peers, what it may cost, what it has to say besides the answer.
+// The evaluation of one PromQL query: its requests to the peers, its budget, and its warnings and infos.
 
 import { labelsKey } from '../labels.ts';
 import {
@@ -17,10 +17,10 @@ import { placeIn, QuestionError, shortened } from '../query-error.ts';
 import type { Row } from './rows.ts';
 import { sortedByLabels } from './sorting.ts';
 
-/** What is known only after the peers have answered. */
+/** A value that is available only after the peers have responded. */
 export type Later<T> = () => Promise<T>;
 
-/** How many steps a question has at most, those of subqueries too. */
+/** The maximum number of steps of a query, and of its subqueries. */
 export const STEPS_LIMIT = 11_000;
 /** How many series an operator or function may return. */
 const ROWS_LIMIT = 30_000;
@@ -31,9 +31,9 @@ const ROW_BYTES = 200;
 
 export interface EvaluationOptions {
   readonly text: string;
-  /** The steps of the question itself, not of its subqueries. */
+  /** The steps of the query itself, not of its subqueries. */
   readonly steps: Steps;
-  /** The asker may read series that fit all matchers of one of these lists. */
+  /** The user may read series that match all matchers of one of these lists. */
   readonly readable: readonly (readonly Matcher[])[];
   /** How long a sample counts as the newest one. */
   readonly lookbackMs: number;
@@ -41,13 +41,13 @@ export interface EvaluationOptions {
 }
 
 export interface Notes {
-  /** What may make the answer wrong. */
+  /** Reasons why the result may be wrong. */
   readonly warnings: readonly string[];
-  /** What may be a mistake in the question. */
+  /** Possible mistakes in the query. */
   readonly infos: readonly string[];
 }
 
-/** The answers of several peers about one series as one: the first that has a value counts. */
+/** Merges several peers' results for one series: the first that has a value wins. */
 function joinedAnswers(answers: readonly LeafSeries[]): LeafSeries {
   const [first] = answers;
   if (answers.length === 1) return first!;
@@ -94,7 +94,7 @@ export class Evaluation {
     this.lookbackMs = options.lookbackMs;
   }
 
-  /** Puts a question to the peers. The same one is asked once. */
+  /** Sends a leaf query to the peers. Identical leaves are sent once. */
   ask(leaf: Leaf, steps: Steps): Later<readonly LeafSeries[]> {
     const keys = this.#options.readable.map((readable) => {
       const question = { leaf: { ...leaf, matchers: [...leaf.matchers, ...readable] }, steps };

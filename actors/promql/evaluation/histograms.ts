@@ -1,4 +1,4 @@
-// Quantiles and shares of classic histograms, whose buckets are series with the label `le`.
+// Quantiles and fractions of classic histograms, whose buckets are series with the label `le`.
 
 import { labelsKey, labelValue, withLabel, type Labels } from '../labels.ts';
 import { NO_VALUE } from '../leaf.ts';
@@ -12,9 +12,9 @@ import { emptyValues, type Row } from './rows.ts';
 const BUCKET = 'le';
 
 interface Bucket {
-  /** Its highest value. */
+  /** The bucket's upper bound. */
   readonly bound: number;
-  /** How many values are not above it. */
+  /** The cumulative count: how many values are not above the bound. */
   readonly count: number;
 }
 
@@ -23,7 +23,7 @@ interface Histogram {
   readonly buckets: { readonly bound: number; readonly row: Row }[];
 }
 
-/** Counts that differ by less than this share are the same, and only rounded otherwise. */
+/** Counts that differ by less than this fraction are equal apart from rounding. */
 const ROUNDING = 1e-12;
 
 async function histogramsOf(
@@ -84,7 +84,7 @@ function quantileOfBuckets(share: number, buckets: readonly Bucket[]): number {
   const rank = share * last!.count;
   const found = buckets.findIndex(({ count }) => count >= rank);
   const index = found === -1 ? buckets.length - 1 : found;
-  // Nobody knows how far the last bucket reaches.
+  // The last bucket has no finite upper bound.
   if (index === buckets.length - 1) return buckets[index - 1]!.bound;
   const { bound, count } = buckets[index]!;
   if (index === 0 && bound <= 0) return bound;

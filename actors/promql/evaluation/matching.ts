@@ -1,4 +1,4 @@
-// Operators between two instant vectors: which series meet, and what their result is called.
+// Vector matching: binary operators between two instant vectors, and the labels of their results.
 
 import {
   chosenLabels,
@@ -43,7 +43,7 @@ export async function stepsWithValues(
   return found;
 }
 
-/** Refuses two series of the one side that answer for the same group at once. */
+/** Refuses two series on the "one" side that have values for the same group at the same step. */
 async function requireSingle(
   { budget }: Planner,
   rows: readonly Row[],
@@ -64,7 +64,7 @@ async function requireSingle(
   }
 }
 
-/** What the result of two series is called. */
+/** The labels of the result of two series. */
 function resultLabels(many: Labels, one: Labels, { operator, matching }: OperationNode): Labels {
   const keepsName = isComparison(operator);
   const { on, labels, include } = matching;
@@ -75,7 +75,7 @@ function resultLabels(many: Labels, one: Labels, { operator, matching }: Operati
   return include.reduce((all, name) => withLabel(all, name, labelValue(one, name)), kept);
 }
 
-/** One side as the other one needs it: if several series may meet one, that one is on the right. */
+/** The operands, normalised: in a many-to-one match, the "one" side is on the right. */
 interface Sides {
   readonly many: readonly Row[];
   readonly one: readonly Row[];
@@ -100,7 +100,7 @@ const filler = (labels: Labels, matching: Matching, value: number, count: number
   nameless: false,
 });
 
-/** The results of one group: every series of the many with the one that is there at that step. */
+/** The results of one group: each series of the "many" side, paired with the series of the "one" side at that step. */
 async function groupResults(
   planner: Planner,
   node: OperationNode,

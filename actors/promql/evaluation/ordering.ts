@@ -1,4 +1,4 @@
-// Functions that sort an instant vector. Over several steps there is no order to have.
+// Functions that sort an instant vector. A range query has no such order.
 
 import { compareLabels, labelValue } from '../labels.ts';
 import { NO_VALUE } from '../leaf.ts';

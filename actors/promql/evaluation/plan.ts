@@ -1,4 +1,4 @@
-// From the tree of a question to its answer: first all is planned and asked for, then worked out.
+// The PromQL planner: first plans the whole syntax tree and sends its leaves to the peers, then computes the result.
 
 import { stepCount, type Steps } from '../leaf.ts';
 import { NO_VALUE } from '../leaf.ts';

@@ -1,4 +1,4 @@
-// What the parts of a question need to plan each other: the same expression is worked out for all steps at once.
+// The planner interface with which subexpressions plan each other. Each expression is evaluated for all steps at once.
 
 import type { Expression } from '../syntax/expression.ts';
 import type { Steps } from '../leaf.ts';

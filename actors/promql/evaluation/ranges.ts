@@ -1,4 +1,4 @@
-// Functions over a range: `rate(x[5m])`. Peers work them out where they can, the rest is done here.
+// Range functions such as `rate(x[5m])`. The peers evaluate them where possible, and the rest is evaluated here.
 
 import { labelValue, METRIC_NAME } from '../labels.ts';
 import {
@@ -22,7 +22,7 @@ type RangeNode = SelectorNode | SubqueryNode;
 
 export const isRange = (node: Expression): node is RangeNode => node.type === 'range';
 
-/** The steps of a subquery are multiples of their distance, so that the same ones are asked again and again. */
+/** A subquery's steps are aligned to multiples of its step size, so that repeated queries use the same ones. */
 function innerSteps({ startMs, endMs }: Steps, { rangeMs, stepMs }: SubqueryNode): Steps {
   const before = Math.floor((startMs - rangeMs) / stepMs) * stepMs;
   return { startMs: before + stepMs, endMs, stepMs };
@@ -70,7 +70,7 @@ export function planSamples(planner: Planner, node: RangeNode): Later<readonly R
     });
 }
 
-/** Those keep the metric's name: their value is one of the metric's own. */
+/** These functions keep the metric name, because their result is one of the metric's own samples. */
 const isOwnValue = (name: string): boolean => /^(first|last)_over_time$/.test(name);
 
 const isCounterName = (name: string): boolean => /_(total|sum|count|bucket)$/.test(name);

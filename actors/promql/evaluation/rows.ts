@@ -10,8 +10,8 @@ export interface Row {
   /** One for each step, `NO_VALUE` where there is none. */
   readonly values: Float64Array;
   /**
-   * The value is calculated, so it is no longer what the metric's name says. The name goes at the very end: until then
-   * `by (__name__)` and `label_replace` can use it.
+   * The value is computed, so the metric name no longer applies. The name is dropped at the very end: until then `by
+   * (__name__)` and `label_replace` can use it.
    */
   readonly nameless: boolean;
 }

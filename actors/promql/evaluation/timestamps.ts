@@ -1,4 +1,4 @@
-// Which moments a selector means: those of the steps, moved by `offset`, or the one that `@` names.
+// The evaluation times of a selector: those of the steps, shifted by `offset`, or the one that `@` names.
 
 import type { LeafSeries, Steps } from '../leaf.ts';
 import type { Moment } from '../syntax/expression.ts';

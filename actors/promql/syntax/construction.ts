@@ -1,4 +1,4 @@
-// Builds the parts of a question's tree, and refuses what does not fit together.
+// Builds the nodes of a query's syntax tree, and checks their types.
 
 import type { Cursor } from './cursor.ts';
 import {
@@ -37,7 +37,7 @@ const isMath = ({ type }: Expression): boolean => type === 'scalar' || type === 
 
 const nativeOnly = 'it is for native histograms, which are not kept';
 
-/** Functions of Prometheus that are not here, with what to write instead. */
+/** Prometheus functions that are not implemented, with what to write instead. */
 const otherwise: ReadonlyMap<string, string> = new Map([
   ['histogram_count', `${nativeOnly}: take the series whose name ends in _count`],
   ['histogram_sum', `${nativeOnly}: take the series whose name ends in _sum`],

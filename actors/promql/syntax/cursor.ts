@@ -1,17 +1,17 @@
-// The way through the words of a question.
+// The parser's cursor over the tokens of a query.
 
 import type { Steps } from '../leaf.ts';
 import { errorAt } from '../query-error.ts';
 import { tokensOf, type Token } from './tokens.ts';
 import { PATTERN_SIZE_LIMIT, PATTERNS_TOO_LARGE } from '../label-pattern.ts';
 
-/** How many operators, calls and parentheses a question may have. It also bounds how deep they nest. */
+/** How many operators, calls and parentheses a query may have. It also bounds how deep they nest. */
 const PARTS_LIMIT = 500;
 /** For the arguments of a call, the matchers of a selector, and the labels after `by`, `on` and the like. */
 const LIST_LIMIT = 100;
 
 export class Cursor {
-  /** The steps of the question, which `step()` and `range()` mean. */
+  /** The steps of the query, to which `step()` and `range()` refer. */
   readonly steps: Steps;
   readonly #text: string;
   readonly #tokens: readonly Token[];
@@ -46,12 +46,12 @@ export class Cursor {
     return found;
   }
 
-  /** Keywords count in any case. */
+  /** Keywords are case-insensitive. */
   isWord(word: string): boolean {
     return this.next.kind === 'name' && this.next.text.toLowerCase() === word;
   }
 
-  /** Whether the word after this one is one of those. */
+  /** Whether the next token is one of these keywords. */
   isWordAhead(...words: readonly string[]): boolean {
     const token = this.#tokens[this.#place + 1];
     return token?.kind === 'name' && words.includes(token.text.toLowerCase());
@@ -67,13 +67,13 @@ export class Cursor {
     if (!this.takeSign(sign)) this.refuse(`expected "${sign}" ${where}, found ${this.found}`);
   }
 
-  /** What stands here, for an error. */
+  /** The current token, for an error message. */
   get found(): string {
     const { kind, text } = this.next;
     return kind === 'end' ? 'the end' : JSON.stringify(text);
   }
 
-  /** Counts one more part of the question. */
+  /** Counts one more node of the query. */
   deeper(): void {
     if (++this.#parts > PARTS_LIMIT) {
       this.refuse(

@@ -1,4 +1,4 @@
-// Durations in a question, also calculated ones: `[5m]`, `[4 * step()]`, `offset (1d - 5m)`.
+// Duration expressions in a query: `[5m]`, `[4 * step()]`, `offset (1d - 5m)`.
 
 import type { Cursor } from './cursor.ts';
 import { durationMs } from './durations.ts';
@@ -19,7 +19,7 @@ const operators: ReadonlyMap<string, Operator> = new Map([
 ]);
 const POWER = 3;
 
-/** `step()` and `range()` are those of the whole question. */
+/** `step()` and `range()` refer to the whole query. */
 function readCall(cursor: Cursor): number | undefined {
   const { startMs, endMs, stepMs } = cursor.steps;
   for (const [word, ms] of [

@@ -1,4 +1,4 @@
-// Lengths of time as Prometheus writes them: `5m`, `1h30m`, `1d12h`.
+// Durations as Prometheus writes them: `5m`, `1h30m`, `1d12h`.
 
 const units = [
   ['y', 365 * 86_400_000],

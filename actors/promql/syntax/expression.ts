@@ -1,4 +1,4 @@
-// The tree of a question. Its types are checked while it is built.
+// The syntax tree of a PromQL query. Its types are checked while it is built.
 
 import type { Matcher } from '../matchers.ts';
 
@@ -28,7 +28,7 @@ export interface StringNode extends Node {
   readonly value: string;
 }
 
-/** Which moment is meant, instead of that of the step. */
+/** The evaluation time that `offset` and `@` select instead of the step's. */
 export interface Moment {
   readonly offsetMs: number;
   /** What `@` says, in milliseconds. */
@@ -59,7 +59,7 @@ export interface CallNode extends Node {
 
 export interface Grouping {
   readonly labels: readonly string[];
-  /** By all labels but those. */
+  /** Group by all labels except these. */
   readonly without: boolean;
 }
 
@@ -78,12 +78,12 @@ export interface NegationNode extends Node {
 
 /** Which series of both sides belong together. */
 export interface Matching {
-  /** By only those labels, or by all but those. */
+  /** Match on only these labels (`on`), or on all others (`ignoring`). */
   readonly on: boolean;
   readonly labels: readonly string[];
-  /** The side where several series may meet one of the other. */
+  /** The "many" side of a many-to-one match. */
   readonly many?: 'left' | 'right';
-  /** Labels that the result takes from the side of the one. */
+  /** The labels that the result takes from the "one" side. */
   readonly include: readonly string[];
   /** What stands for a series that a side lacks. */
   readonly fillLeft?: number;

@@ -1,4 +1,4 @@
-// What stands behind a selector: `[5m]`, `[1h:5m]`, `offset 1d`, `@ 1700000000`.
+// The modifiers after a selector: `[5m]`, `[1h:5m]`, `offset 1d`, `@ 1700000000`.
 
 import type { Cursor } from './cursor.ts';
 import { readOffset, readRange } from './duration-expressions.ts';

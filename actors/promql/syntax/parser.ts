@@ -1,4 +1,4 @@
-// From the text of a question to its tree.
+// The PromQL parser: turns the text of a query into its syntax tree.
 
 import { aggregation, call, negation, operation } from './construction.ts';
 import { Cursor } from './cursor.ts';
@@ -15,7 +15,7 @@ import { QuestionError } from '../query-error.ts';
 
 const SELECTORS_LIMIT = 500;
 
-/** How tightly operators bind. Equal ones bind from the left, `^` from the right. */
+/** Operator precedence. Operators are left-associative, except for `^`. */
 const strengths: Readonly<Record<string, number>> = {
   or: 1,
   and: 2,
@@ -191,7 +191,7 @@ function readExpression(cursor: Cursor, least = 1): Expression {
   }
 }
 
-/** Throws a `QuestionError` that names the place. */
+/** Throws a `QuestionError` that names the position. */
 export function parseQuestion(text: string, steps: Steps): Expression {
   const cursor = new Cursor(text, steps);
   if (cursor.next.kind === 'end')

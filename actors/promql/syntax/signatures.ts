@@ -1,4 +1,4 @@
-// What functions and aggregations take and give.
+// The signatures of PromQL functions and aggregations.
 
 import type { RangeFunction } from '../leaf.ts';
 import type { ValueType } from './expression.ts';

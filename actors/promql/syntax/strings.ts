@@ -1,4 +1,4 @@
-// Strings in a question: in double or single quotes with Go's escapes, in backquotes without any.
+// String literals in a query: in double or single quotes with Go's escapes, in backquotes without any.
 
 import { errorAt } from '../query-error.ts';
 
@@ -13,7 +13,7 @@ const plain: Readonly<Record<string, string>> = {
   '\\': '\\',
 };
 
-/** After a backslash: a byte as two hexadecimal or three octal digits, or a letter by its number. */
+/** After a backslash: a byte as two hexadecimal or three octal digits, or a character by its code point. */
 const bytes = /x([\da-fA-F]{2})|([0-3][0-7]{2})/y;
 const letter = /u([\da-fA-F]{4})|U([\da-fA-F]{8})/y;
 

@@ -1,4 +1,4 @@
-// From the text of a question to its words.
+// The PromQL lexer: splits the text of a query into tokens.
 
 import { errorAt } from '../query-error.ts';
 import { readString } from './strings.ts';
@@ -11,7 +11,7 @@ export interface Token {
   readonly at: number;
 }
 
-/** Longer questions are refused. */
+/** Longer queries are refused. */
 export const TEXT_LIMIT = 20_000;
 
 const space = /(?:\s|#[^\n]*)*/y;
