@@ -81,7 +81,7 @@ export function targetOf(
   const condition = findCondition(server.status?.conditions, AVAILABLE);
   // A client that gets a response may look for the condition next.
   if (condition === undefined) throw refuse('it was not asked yet');
-  // The server's pods may have come back since, so only a server that failed its discovery check is skipped.
+  // The server's pods may have come back since, so only a failed discovery check refuses the request.
   if (condition?.status === 'False' && condition.reason === 'FailedDiscoveryCheck') {
     throw refuse(condition.message ?? '');
   }

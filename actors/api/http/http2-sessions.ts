@@ -44,7 +44,7 @@ export function trackSessions(server: Http2SecureServer): Connections {
   server.on('session', (session) => {
     sessions.add(session);
     session.once('close', () => sessions.delete(session));
-    // An error of the client, or its disconnect; the session's streams are told separately.
+    // An error of the client, or its disconnect; the session's streams are notified separately.
     session.on('error', () => session.destroy());
   });
   return {

@@ -26,7 +26,7 @@ export const hasSucceeded = ({ status }: Readonly<Pod>): boolean => status?.phas
 
 /**
  * Leaves out the pods that have succeeded and are counted, of which a Job may have thousands. If others have failed, the
- * last success stays, because the back-off begins anew with it.
+ * last success stays, because the backoff restarts from it.
  */
 export function withoutCounted<P extends Pod>(pods: readonly P[]): readonly P[] {
   const isDone = (pod: P): boolean => hasSucceeded(pod) && !isTracked(pod);

@@ -31,7 +31,7 @@ import { recording, replaceLost } from './replica-replacement.ts';
 type Claim = Stored<'PersistentVolumeClaim'>;
 type StorageVolume = Stored<'PersistentVolume'>;
 
-/** A machine makes its point-in-time clone of a volume as soon as the new volume exists. */
+/** How often a deletion that waits for a clone is retried. A machine makes the clone as soon as it is there. */
 const COPYING_MS = 2_000;
 
 export function keepVolume(
