@@ -1,12 +1,12 @@
-// Decides which peers hold the cluster's authority: voters, and learners until three peers do.
+// Decides which peers hold the keys of the cluster's certificate authority: voters, and learners until three peers do.
 //
-// Each holder encrypts it for peers that should have it and do not. The leader removes copies from those that should
-// not, once all others have theirs.
+// Each holder encrypts the keys for peers that should have them and do not. The leader removes the copies of peers that
+// should not have them, once all others have theirs.
 //
-//   box in the log for this peer --opened--> held --box taken away--> forgotten
+//   encrypted copy in the store for this peer --decrypted--> held --copy removed--> forgotten
 //
-// A peer may have kept what it once had. Removing its copy keeps honest peers from holding keys without need, but does
-// not undo a theft.
+// A peer may have saved the keys that it once had. Removing its copy keeps honest peers from holding keys without need,
+// but does not undo a theft.
 
 import type {
   Compare,
@@ -37,7 +37,7 @@ import type { PeerRecord } from './records.ts';
 
 /** If a copy could not be written to the log, it is tried again after this time, as the only holder might fail. */
 const SHARE_AGAIN_MS = 1_000;
-/** With fewer holders, the loss of one or two machines could lose the authority for good. */
+/** With fewer holders, the loss of one or two machines could lose the authority permanently. */
 const HOLDERS_MIN = 3;
 
 export interface AuthorityKeeping {
@@ -56,7 +56,7 @@ export interface AuthorityKeepingOptions {
   readonly founded?: Authority | undefined;
 }
 
-/** The peers that should have it: all voters, and the first learners by id while there are few voters. */
+/** The peers that should hold the authority: all voters, and the first learners by id while there are few voters. */
 export function holdersOf({
   voters,
   learners,
@@ -87,7 +87,7 @@ export function keepAuthority(options: AuthorityKeepingOptions): AuthorityKeepin
       if (boxedAt > 0) held = undefined;
       return;
     }
-    // It changes when the authority is replaced.
+    // The encrypted copy changes when the authority is replaced.
     if (boxedAt === box.modRevision) return;
     boxedAt = box.modRevision;
     const opened = unseal(sealingKey, authorityPurpose, Buffer.from(box.value, 'base64'));

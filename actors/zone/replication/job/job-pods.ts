@@ -26,7 +26,7 @@ export const hasSucceeded = ({ status }: Readonly<Pod>): boolean => status?.phas
 
 /**
  * Leaves out the pods that have succeeded and are counted, of which a Job may have thousands. If others have failed, the
- * last success stays, because the back-off begins anew with it.
+ * last success stays, because the backoff restarts from it.
  */
 export function withoutCounted<P extends Pod>(pods: readonly P[]): readonly P[] {
   const isDone = (pod: P): boolean => hasSucceeded(pod) && !isTracked(pod);
@@ -42,7 +42,7 @@ export function withoutCounted<P extends Pod>(pods: readonly P[]): readonly P[] 
 export const waitsForEnds = ({ spec }: Readonly<Job>): boolean =>
   spec?.podReplacementPolicy === 'Failed' || spec?.podFailurePolicy !== undefined;
 
-/** Whether nothing of the pod runs any more. On a lost node, nobody could tell how it ended. */
+/** Whether nothing of the pod runs any more. On a lost node, how the pod ended is unknown. */
 const hasEnded = (pod: Readonly<Pod>): boolean => isPodTerminal(pod) || isOnlyKept(pod);
 
 /** Whether the pod is being deleted and may still run. */

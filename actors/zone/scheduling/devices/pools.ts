@@ -1,6 +1,7 @@
 // The pools of devices that a node can use, from the slices that drivers publish. Pure.
 //
-//   a pool is all slices of its newest generation; while some of them are missing, nothing of it is given
+// A pool consists of all slices of its newest generation. While some of them are missing, none of its devices is
+// allocated.
 
 import type { Stored } from '../../../kinds/kinds.ts';
 import { matchesNodeSelector } from '../../../kinds/pod/node-affinity.ts';
@@ -14,9 +15,9 @@ export interface OfferedDevice {
   readonly driver: string;
   readonly pool: string;
   readonly device: Readonly<Device>;
-  /** Its own, and those of rules. */
+  /** The device's own taints, and those of DeviceTaintRules. */
   readonly taints: readonly DeviceTaint[];
-  /** What says on which nodes it can be used. */
+  /** The fields that determine on which nodes the device can be used. */
   readonly reach: Readonly<DeviceReach>;
 }
 
@@ -24,7 +25,7 @@ export interface Pool {
   /** DRIVER/POOL. */
   readonly name: string;
   readonly devices: readonly OfferedDevice[];
-  /** Why nothing of it can be given now. */
+  /** Why no device of the pool can be allocated now. */
   readonly problem: string | undefined;
 }
 
@@ -71,7 +72,7 @@ interface KnownPool {
   readonly problem: string | undefined;
 }
 
-/** Sorts the slices once, so that a node only looks at pools that may have something for it. */
+/** Sorts the slices once, so that a node checks only the pools that may have devices for it. */
 export function createPools(
   slices: readonly Slice[],
   rules: readonly Rule[] = [],
