@@ -30,7 +30,7 @@ const isMirrored = ({ metadata }: Endpoints): boolean =>
   metadata?.labels?.[SKIP_LABEL] !== 'true' &&
   metadata?.annotations?.[LEADER_ANNOTATION] === undefined;
 
-/** Zones only serve IPv4. */
+/** Only IPv4 addresses are mirrored. */
 function backendsOf({ addresses, notReadyAddresses, ports }: EndpointSubset): readonly Backend[] {
   const slicePorts = (ports ?? []).map(({ name = '', port, protocol = 'TCP', appProtocol }) => ({
     name,
