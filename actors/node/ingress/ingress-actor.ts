@@ -1,4 +1,5 @@
-// The actor that tells this machine's HTTP proxy what Ingresses want, and its Node how that goes.
+// The ingress controller on each node: the actor that configures the HTTP proxy from Ingresses, and reports the result
+// on its Node.
 //
 //   Ingress, class, Service, Secret --> routes --+
 //   slice, member, way to a pod -----> servers --+--> site --> proxy --done--> standing; what is refused is left out
@@ -31,12 +32,12 @@ import type { ProxyServer } from './proxy-site.ts';
 
 /** Changes within this time are handled together. */
 const SETTLE_MS = 50;
-/** What did not work is tried again after this time. */
+/** The delay before a failure is retried. */
 const RETRY_MS = 10_000;
-/** A proxy that runs and takes nothing new goes on with what it has: so often it is asked again soon. */
+/** A running proxy that rejects an update keeps its old configuration. The update gets this many quick retries. */
 const SOON_LIMIT = 5;
 const SOON_MS = 1_000;
-/** The addresses of this machine may change, which nobody tells. */
+/** This machine's addresses may change without notification, so they are polled. */
 const LOOK_MS = 60_000;
 
 export interface IngressOptions extends Pick<ServerPlaces, 'frontOf'> {
@@ -46,7 +47,7 @@ export interface IngressOptions extends Pick<ServerPlaces, 'frontOf'> {
   readonly mesh: Pick<Mesh, 'member' | 'memberNamed' | 'onMember'>;
   readonly ways?: PodWays | undefined;
   readonly proxy: HttpProxy;
-  /** Undefined where there is nothing to answer. */
+  /** `standing` is undefined if there is nothing to serve. */
   readonly report: (standing: IngressStanding | undefined) => void;
 }
 
@@ -62,32 +63,32 @@ interface IngressState extends IngressOptions {
   readonly news: News;
   /** By NAMESPACE/NAME of a Service, then by its port. */
   readonly servers: Map<string, Map<number, readonly ProxyServer[]>>;
-  /** The marks of what the proxy did not accept, while some object still asks for it. */
+  /** The marks of the parts that the proxy rejected, for as long as an object still asks for them. */
   refused: Set<string>;
   rejections: readonly Rejection[];
-  /** Ports that other programs have, with the reason for each. */
+  /** Ports that other programs have bound, with the reason for each. */
   readonly taken: Map<number, string>;
-  /** Why the proxy last refused something. A port is tried again and again, and logged once. */
+  /** Why the proxy last rejected something. A port is retried repeatedly, but logged once. */
   logged: string;
   readonly stops: readonly (() => void)[];
   routes: HttpRoutes | undefined;
   isSettling: boolean;
   isServing: boolean;
-  /** Something changed while the proxy was told what there was before. */
+  /** Whether something changed while the previous update was being applied. */
   isStale: boolean;
   /** What was reported last. */
   told: string;
-  /** It did when it was last asked, and has not ended since. */
+  /** Whether the proxy was serving at the last update, and has not exited since. */
   isAnswering: boolean;
-  /** Whether the proxy may run; an earlier life of this peer may have left one. */
+  /** Whether the proxy might be running; a previous run of this peer may have left one. */
   mayRun: boolean;
-  /** How often in a row it did not take what is new. */
+  /** Consecutive failed updates. */
   failures: number;
-  /** When it ended by itself, by the monotonic clock. */
+  /** When the proxy last exited unexpectedly, on the monotonic clock. */
   endedAtMs: number;
 }
 
-/** Names the failure domain of a Node. */
+/** The topology zone of a Node. */
 const ZONE_LABEL = 'topology.kubernetes.io/zone';
 
 interface News {
@@ -144,7 +145,7 @@ export const ingressActor: Actor<IngressMessage, IngressState, IngressOptions> =
         look(state, ctx);
         break;
       case 'look':
-        // Another program may have left its port since.
+        // Another program may have released its port since.
         for (const port of state.taken.keys()) state.refused.delete(doorMark(port));
         state.taken.clear();
         look(state, ctx);
@@ -162,7 +163,7 @@ export const ingressActor: Actor<IngressMessage, IngressState, IngressOptions> =
     }
     return state;
   },
-  // The proxy goes on.
+  // The proxy keeps running.
   stopped: ({ stops }) => stops.forEach((stop) => stop()),
 };
 
@@ -202,7 +203,9 @@ function follow(
   ];
 }
 
-/** One that ends soon after its start would otherwise be started without a pause, and fill the log. */
+/**
+ * Without a delay, a proxy that exits soon after starting would be restarted in a tight loop and flood the peer log.
+ */
 function ended(state: IngressState, ctx: Ctx): void {
   const nowMs = ctx.clock.monotonicMs();
   const isAgain = nowMs - state.endedAtMs < LOOK_MS;
@@ -259,7 +262,7 @@ function known(state: IngressState, backend: HttpBackend): readonly ProxyServer[
   return found;
 }
 
-/** Nobody wants anything: the proxy ends, and leaves its ports to others. */
+/** There is nothing to serve: stops the proxy, which frees its ports for other programs. */
 function rest(state: IngressState, ctx: Ctx): void {
   if (!state.mayRun) return;
   state.mayRun = false;
@@ -284,7 +287,7 @@ function served(state: IngressState, outcome: Result<void>, ctx: Ctx): void {
     state.taken.set(port, error.message);
   }
   if (marks.some((mark) => !state.refused.has(mark))) {
-    // All others are served without them.
+    // Everything else is served without the rejected parts.
     for (const mark of marks) state.refused.add(mark);
     if (state.logged !== error.message) {
       ctx.log.warn('the proxy goes on without what it refuses', { why: error.message });
@@ -299,7 +302,7 @@ function served(state: IngressState, outcome: Result<void>, ctx: Ctx): void {
     return;
   }
   if (error.code === 'invalid' && state.isAnswering) {
-    // Nobody else would answer better: the proxies of all machines are told the same, and refuse it.
+    // No other node would do better: all proxies get the same configuration and reject it.
     if (tell(state, standingWithOld(error))) {
       ctx.log.warn('the proxy goes on with what it had', { why: error.message });
     }
@@ -312,7 +315,7 @@ function served(state: IngressState, outcome: Result<void>, ctx: Ctx): void {
   ctx.after('look', RETRY_MS, { type: 'look' });
 }
 
-/** Whether it is news. */
+/** Reports the status, and returns whether it has changed. */
 function tell(state: IngressState, standing: IngressStanding | undefined): boolean {
   state.isAnswering = standing?.isReady === true;
   const text = JSON.stringify(standing) ?? 'none';

@@ -1,4 +1,4 @@
-// The files of HAProxy: its configuration, the maps and the certificates that this names. Pure.
+// Generates HAProxy's files: its configuration, and the maps and certificates that it refers to. Pure.
 
 import type { Door } from '../../objects/ingress/http-routes.ts';
 import { mapFile, quoted } from './proxy-lines.ts';
@@ -11,35 +11,35 @@ import type { LoadedSection, LoadedSite } from './proxy-update.ts';
 export interface ProxyPlace {
   readonly directory: string;
   readonly addresses: readonly string[];
-  /** Where it listens instead of the ports that clients are told. */
+  /** The ports that the proxy binds in place of the ports that clients use. */
   readonly ports: Readonly<Record<number, number>>;
-  /** Whom the processes that see requests belong to; undefined for whoever starts it. */
+  /** The user that the worker processes run as; undefined for the user that starts the proxy. */
   readonly user: ProxyUser | undefined;
 }
 
 export interface ProxyUser {
   readonly name: string;
-  /** The number of its group: otherwise they would keep the group of root. */
+  /** The user's gid. Without it the workers would keep root's group. */
   readonly group: number;
 }
 
 export const CONFIGURATION = 'haproxy.cfg';
 export const ADMIN_SOCKET = 'admin.sock';
 const certificateList = (port: number): string => `certificates-${port}.list`;
-/** Shown to those who ask for a host without a certificate. */
+/** The default certificate, served for hosts that have none. */
 export const OWN_CERTIFICATE = 'own.pem';
 
-/** Old connections end with the proxy that had them, at the latest after this. */
+/** After a reload, old workers and their connections are stopped after this time at the latest. */
 const OLD_LIFE = '1h';
 const LONGEST_SILENCE_SECONDS = 60;
 
 /** A line of a certificate list has room for 64 kB and 2,048 words. */
 const HOSTS_PER_LINE = 200;
 
-/** By name. */
+/** The content of each file, by name. */
 export function filesOf(site: LoadedSite, place: ProxyPlace): ReadonlyMap<string, string> {
   const { maps, certificates, doors } = site;
-  // The first one is for all hosts that no other names.
+  // The first certificate is the default for hosts that no other matches.
   const listAt = (port: number): string => {
     const shown = certificates.filter((one) => one.port === port);
     const usual = shown.find(({ hosts }) => hosts.includes(''));
@@ -86,16 +86,16 @@ function configuration(site: LoadedSite, place: ProxyPlace): readonly string[] {
     ...(user === undefined ? [] : [`  user ${user.name}`, `  gid ${user.group}`]),
     // Otherwise a second proxy could listen beside the first.
     '  noreuseport',
-    // It asks no other servers, and spares itself reading all authorities of this machine.
+    // HAProxy's HTTP client is unused, and this saves loading the machine's CA certificates.
     '  httpclient.ssl.verify none',
     `  hard-stop-after ${OLD_LIFE}`,
     '  ssl-default-bind-options ssl-min-ver TLSv1.2 no-tls-tickets',
     '  tune.ssl.default-dh-param 2048',
     'defaults',
     '  mode http',
-    // The next attempt is at another server, and at once.
+    // Retry on another server, immediately.
     '  option redispatch 1',
-    // A pod may end while a question to it is on its way.
+    // A pod may exit while a request to it is in flight.
     '  retry-on conn-failure empty-response',
     '  timeout connect 5s',
     '  timeout http-request 30s',
@@ -130,13 +130,13 @@ const silenceOf = ({ lines }: LoadedSection): number =>
 
 const isWeb = (door: Door): boolean => !isStreamDoor(door);
 
-/** Its name is the port of its door. */
+/** The `bind` is named after the listener's port. */
 function bound(address: string, port: number, ports: ProxyPlace['ports']): string {
   const at = `${address.includes(':') ? `[${address}]` : address}:${ports[port] ?? port}`;
   return `bind ${at} name ${port}`;
 }
 
-/** Sockets within the proxy, whose processes belong to this user. */
+/** Options for the proxy's internal sockets, which belong to the workers' user. */
 const ownSocket = ({ user }: ProxyPlace): string =>
   user === undefined ? 'mode 600' : `mode 600 user ${user.name}`;
 
@@ -148,20 +148,20 @@ function webDoor({ port, type }: Door, site: LoadedSite, place: ProxyPlace): rea
     : place.addresses.map((address) => `${bound(address, port, place.ports)}${tls}`);
 }
 
-/** What follows the host in an address that leads to a door. Usual ports are not shown. */
+/** The port suffix in a URL for a listener. Default ports are omitted. */
 function portWords({ port, shown, type }: Door, ports: ProxyPlace['ports']): string {
   const isUsual = shown === (type === 'https' ? 443 : 80) && ports[port] === undefined;
   return isUsual ? '' : `:${ports[port] ?? shown}`;
 }
 
-/** Only sections that lead elsewhere need to know ports. */
+/** Only sections that redirect need to know the ports. */
 function portVariables(site: LoadedSite, { ports }: ProxyPlace): readonly string[] {
   const lines = site.sections.flatMap((section) => section.lines);
   const isAsked = (name: string): boolean => lines.some((line) => line.includes(`var(${name})`));
   const doors = site.doors.filter(isWeb);
   const tls = doors.find(({ type }) => type === 'https');
   const isPortAsked = isAsked('txn.port');
-  // An empty text would be no text for HAProxy, which ends it.
+  // HAProxy would treat an empty string as a missing argument, and exit.
   return [
     ...doors
       .filter((door) => isPortAsked && portWords(door, ports) !== '')
@@ -175,10 +175,10 @@ function portVariables(site: LoadedSite, { ports }: ProxyPlace): readonly string
   ];
 }
 
-/** Wildcards of Gateways are for hosts with so many labels more. */
+/** A Gateway's wildcard matches hosts with up to this many additional labels. */
 const DEPTH_LIMIT = 4;
 
-/** Most requests are for a host and a path that the maps have. All others take the way below. */
+/** Most requests are routed by looking up host and path in the maps. All others go through the rules below. */
 function sectionChoice({ maps, choices, fallback }: LoadedSite): readonly string[] {
   const hosts = `map_str(${mapFile('hosts')})`;
   const isDeep = Object.keys(maps.hosts).some((host) => host.includes(':**.'));
@@ -195,7 +195,7 @@ function sectionChoice({ maps, choices, fallback }: LoadedSite): readonly string
     'acl is-led var(txn.section) -m found',
     'acl is-known var(txn.site) -m found',
     'http-request set-var(txn.path) path',
-    // Most pods take two slashes for one, so routes do as well.
+    // Most backends treat two slashes as one, so routes do too.
     'http-request set-var(txn.path) path,regsub(//+,/,g) if { path -m sub // }',
     'http-request set-var-fmt(txn.parts) "%[so_name]:%[var(txn.host)]%[var(txn.path)]/"',
     ...lookUp,
@@ -209,7 +209,7 @@ function sectionChoice({ maps, choices, fallback }: LoadedSite): readonly string
     'http-request set-var-fmt(txn.site) "%[so_name]:-" if !is-led !is-known',
     'http-request set-var-fmt(txn.parts) "%[var(txn.site)]%[var(txn.path)]/" if !is-led',
     ...lookUp,
-    // Requests that the maps have led skip the lines of all other hosts.
+    // Requests that the maps have routed skip the rules of all other hosts.
     ...(choices.length === 0
       ? []
       : [
@@ -231,14 +231,14 @@ function frontend(site: LoadedSite, place: ProxyPlace): readonly string[] {
   return [
     'frontend web',
     ...doors.flatMap((door) => webDoor(door, site, place)),
-    // Such paths mean others than those that the routes are chosen by.
+    // Paths with dot segments resolve to a different path than the one that selects the route.
     String.raw`http-request deny deny_status 400 if { path -m sub /. %2e %2E } { path,url_dec -m reg (^|/)\.\.?(/|$) }`,
-    // Nobody has to write letters and digits so, and whoever does may want to get past a route that has a guard.
+    // Letters and digits never need percent-encoding, so this may be an attempt to bypass a protected route.
     'http-request deny deny_status 400 if { path -m sub % } { path -m reg %(3[0-9]|[46][1-9A-Fa-f]|[57][0-9Aa]) }',
     `http-request return status 200 content-type text/plain lf-string "%[${challenge}]" if { path_beg /.well-known/acme-challenge/ } { ${challenge} -m found }`,
-    // Others may have done something before there was no answer.
+    // Requests with other methods may have had side effects even though no response came.
     'http-request disable-l7-retry unless { method GET HEAD OPTIONS }',
-    // A path within the name would choose the route, and pods would be asked for another one.
+    // A path inside the Host header would select the route, while pods would get a different path.
     'http-request set-var(txn.host) req.hdr(host),host_only,lower,rtrim(.),field(1,/)',
     ...portVariables(site, place),
     'http-request set-header X-Forwarded-For %[src]',

@@ -1,4 +1,4 @@
-// Writes what a route wants as lines for HAProxy. Whatever users wrote is quoted, so that it stays a word. Pure.
+// Renders a route as HAProxy configuration lines. All user input is quoted, so that it stays a single token. Pure.
 
 import { createHash } from 'node:crypto';
 import type { HttpRoute, RequestCondition } from '../../objects/ingress/http-routes.ts';
@@ -11,7 +11,7 @@ import type {
   RouteSettings,
 } from '../../objects/ingress/route-settings.ts';
 
-/** One word on one line, whatever is in it. */
+/** Quotes any text as one token on one line. */
 export const quoted = (text: string): string =>
   `'${text
     .replaceAll("'", String.raw`'\''`)
@@ -22,7 +22,7 @@ export const quoted = (text: string): string =>
 /** A match that takes more steps fails. Without a limit, a few expressions could stall HAProxy until its watchdog ends it. */
 const MATCH_STEPS_LIMIT = 100_000;
 
-/** A regular expression of a user. The empty group keeps it from setting a limit of its own. */
+/** A user's regular expression. The empty group stops it from setting its own match limit. */
 export const patternWord = (pattern: string): string =>
   quoted(`(*LIMIT_MATCH=${MATCH_STEPS_LIMIT})(?:)${pattern}`);
 
@@ -35,7 +35,7 @@ export const patternsOf = ({ path, conditions = [] }: HttpRoute): readonly strin
 /** The argument of a sample fetch, which HAProxy unquotes a second time. */
 const argument = (text: string): string => `"${text.replace(/["\\]/g, String.raw`\$&`)}"`;
 
-/** The same where the proxy would read `%` as the beginning of an expression. */
+/** Like `quoted`, for arguments in which HAProxy would read `%` as the start of an expression. */
 const literal = (text: string): string => quoted(text.replaceAll('%', '%%'));
 
 const escaped = (text: string): string => text.replace(/[.*+?^${}()|[\]\\]/g, String.raw`\$&`);
@@ -44,8 +44,8 @@ const escaped = (text: string): string => text.replace(/[.*+?^${}()|[\]\\]/g, St
 const CONDITIONS_PER_LINE = 6;
 
 /**
- * The lines by which requests of a site are led to a section; `txn.place` is `txn.path` with a slash at the end. The
- * conditions have no names, because HAProxy needs quadratic time to load named ACLs.
+ * The rules that route a site's requests to a section; `txn.place` is `txn.path` with a trailing slash. The ACLs are
+ * anonymous, because HAProxy needs quadratic time to load named ACLs.
  */
 export function choiceLines(
   { path, conditions = [] }: HttpRoute,
@@ -56,7 +56,8 @@ export function choiceLines(
   const isHost = `{ var(txn.site) -m str ${quoted(site)} }`;
   const lines: string[] = [];
   const variables: string[] = [];
-  // Those that do not fit are tested before, and leave a variable. The last one stays, because it may be random.
+  // Conditions that do not fit on the line are evaluated first, into a variable. The last one stays, because it may be
+  // random.
   while (variables.length + tests.length > CONDITIONS_PER_LINE && tests.length > 1) {
     const some = tests.splice(0, Math.min(CONDITIONS_PER_LINE, tests.length - 1)).join(' ');
     const name = `txn.is_${digest(some)}`;
@@ -69,7 +70,7 @@ export function choiceLines(
 
 export const mapFile = (name: string): string => `${name}.map`;
 
-/** Names a text. */
+/** A short hash of a text, for use in names. */
 export const digest = (text: string): string =>
   createHash('sha256').update(text).digest('hex').slice(0, 12);
 
@@ -165,7 +166,7 @@ function limitLines(limits: ClientLimits): readonly string[] {
   ];
 }
 
-/** The proxy knows no longer times than 24.8 days, and takes no configuration that has one. */
+/** HAProxy rejects a configuration with a timeout of more than 24.8 days. */
 const SILENCE_LIMIT_MS = 24 * 86_400_000;
 
 const silenceLines = (ms: number): readonly string[] =>
@@ -180,7 +181,7 @@ const sourceLines = (name: string, ranges: readonly string[]): readonly string[]
     return `acl ${name} src ${some.join(' ')}`;
   });
 
-/** What follows the address of a server. Its certificate is not checked, as with other Ingress controllers. */
+/** The options after a server's address. Its certificate is not verified, as with other Ingress controllers. */
 export function serverWords({ protocol = 'http' }: RouteSettings): string {
   const words = {
     http: '',
@@ -216,7 +217,7 @@ function pathLine(change: PathChange): string {
 const replacement = (text: string): string =>
   literal(text.replaceAll('\\', '\\\\').replace(/\$(\d)/g, String.raw`\$1`));
 
-/** Parts that are not said stay as they were asked for. */
+/** Parts of the URL that the redirect does not specify are taken from the request. */
 function redirectLines({ url, status, scheme, host, port, path }: Redirect): readonly string[] {
   if (url !== undefined) return [`http-request redirect location ${literal(url)} code ${status}`];
   const where = [
@@ -232,7 +233,7 @@ function redirectLines({ url, status, scheme, host, port, path }: Redirect): rea
   ];
 }
 
-/** Ports that a scheme has anyway are left out. */
+/** A scheme's default port is omitted. */
 function portText(scheme: string | undefined, port: number | undefined): string {
   if (port === undefined) return scheme === undefined ? '%[var(txn.port)]' : '';
   const isUsual = (scheme === 'http' && port === 80) || (scheme === 'https' && port === 443);
@@ -259,7 +260,7 @@ function crossOriginLines(wanted: CrossOrigin): readonly string[] {
       : [['Access-Control-Expose-Headers', literal(exposed)] as const]),
     ...(isOpen ? [] : [['Vary', 'Origin'] as const]),
   ];
-  /** With cookies, browsers do not take a star. */
+  /** Browsers do not accept `*` for requests with credentials. */
   const granted = (what: 'Method' | 'Headers', names: string): string =>
     names === '*' && withCredentials
       ? quoted(`%[req.fhdr(Access-Control-Request-${what})]`)
@@ -278,7 +279,7 @@ function crossOriginLines(wanted: CrossOrigin): readonly string[] {
     'http-request set-var(txn.origin) req.hdr(Origin)',
     `acl may-read var(txn.origin) -m ${isOpen ? 'found' : `reg -i ${patternWord(`^(${pattern})$`)}`}`,
     `http-request return status 204 ${words} if METH_OPTIONS may-read`,
-    // A browser asks before it sends anything. Pods are not there to answer that, and might allow it.
+    // Answer CORS preflight requests here. If they reached the pods, those might allow the request.
     'http-request return status 204 if METH_OPTIONS { req.hdr(Access-Control-Request-Method) -m found }',
     ...answers.map(([name, value]) =>
       name === 'Vary'

@@ -6,7 +6,7 @@ import { certificateFile, certificateMark, patternMark } from './proxy-site.ts';
 import type { LoadedSite } from './proxy-update.ts';
 
 export interface SitePart {
-  /** Names it in the set of what is refused. */
+  /** Identifies the part in the set of rejected parts. */
   readonly mark: string;
   readonly lines: readonly string[];
 }

@@ -1,4 +1,5 @@
-// Where the proxy finds the pods of a Service: at their own addresses, and the rest behind the Service's. Pure.
+// Computes the proxy's backend servers for a Service: pod IPs where they are reachable, and the Service's own address
+// for the rest. Pure.
 
 import { canonicalAddress } from '../../values/cidr.ts';
 import type { HttpBackend } from '../../objects/ingress/http-routes.ts';
@@ -28,7 +29,7 @@ export function serversOf(backend: HttpBackend, places: ServerPlaces): readonly 
   const service = view.get('Service', namespace, name);
   if (service === undefined) return [];
   const clusterIP = service.spec?.clusterIP ?? 'None';
-  // The proxy asks pods itself, so a Service needs no address.
+  // The proxy connects to pods directly, so the Service needs no cluster IP.
   const addressed = { ...service, spec: { ...service.spec, clusterIP: '' } };
   const route = routesOf(addressed, slicesOfService(view, namespace, name), outlook).find(
     (one) => one.port === port && one.protocol === 'TCP',
@@ -38,7 +39,7 @@ export function serversOf(backend: HttpBackend, places: ServerPlaces): readonly 
   const servers = direct.map((place) => ({ ...place, weight: 1 }));
   const left = endpoints.length - direct.length;
   const front = left === 0 || clusterIP === 'None' ? undefined : places.frontOf(backend, clusterIP);
-  // It stands for all that are behind it alone.
+  // The Service's address stands in for all pods that are reachable only through it, and is weighted accordingly.
   return front === undefined ? servers : [...servers, { ...front, weight: Math.min(left, 256) }];
 }
 
@@ -46,10 +47,10 @@ function placeOf(
   endpoint: Endpoint,
   { view, outlook, isDirect }: ServerPlaces,
 ): readonly Omit<ProxyServer, 'weight'>[] {
-  // Users may write any number into a slice, and the proxy takes no configuration that has this one.
+  // Users may write any number into an EndpointSlice, and HAProxy rejects a configuration with an invalid port.
   if (endpoint.port < 1 || endpoint.port > PORT_LIMIT) return [];
   if ('address' in endpoint) {
-    // Nor one with the name of a host that nobody knows. A front looks names up when it is asked.
+    // HAProxy also rejects an unresolvable host name. The userspace proxy resolves names at connection time instead.
     const address = canonicalAddress(endpoint.address);
     return address === undefined ? [] : [{ address, port: endpoint.port }];
   }

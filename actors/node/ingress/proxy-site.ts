@@ -1,4 +1,5 @@
-// What the proxy is told: maps from hosts and paths to sections, and in each section what happens to a request. Pure.
+// The model of the proxy's configuration: maps from hosts and paths to sections (HAProxy backends), and how each
+// section handles a request. Pure.
 //
 //   host --hosts--> site --with the path: exact, prefix--> section --> its servers
 //   a host with patterns or conditions has its routes as lines instead, in their order
@@ -19,7 +20,7 @@ import type { Rejection } from '../../objects/ingress/rejections.ts';
 import { choiceLines, digest, patternsOf, sectionLines, serverWords } from './proxy-lines.ts';
 import type { ProxyStream } from './proxy-streams.ts';
 
-/** An address that answers requests. */
+/** A backend server. */
 export interface ProxyServer {
   readonly address: string;
   readonly port: number;
@@ -27,13 +28,13 @@ export interface ProxyServer {
   readonly weight: number;
 }
 
-/** One way to answer requests, for all routes that want the same. */
+/** An HAProxy backend, shared by all routes with the same Services and settings. */
 export interface ProxySection {
   readonly name: string;
   readonly lines: readonly string[];
-  /** It carries streams, not requests. */
+  /** Whether it carries TCP streams rather than HTTP requests. */
   readonly isStream?: boolean;
-  /** What follows the address of each server. */
+  /** The options after each server's address. */
   readonly serverWords: string;
   readonly servers: readonly ProxyServer[];
 }
@@ -49,29 +50,29 @@ export interface ProxySite {
   readonly maps: {
     /** Ports and hosts that have routes, such as `80:example.com`; `-` stands for all other hosts. */
     readonly hosts: Entries;
-    /** Host and path with a slash at the end, to a section. */
+    /** Maps a host and path, with a trailing slash, to a section. */
     readonly exact: Entries;
-    /** The same for all paths that begin so. */
+    /** The same for path prefixes. */
     readonly prefix: Entries;
-    /** The answers to those who check that a host is ours, by path. */
+    /** The responses to ACME HTTP-01 challenges, by path. */
     readonly challenges: Entries;
     /** Hosts that are redirected to HTTPS; absent if no section looks them up. */
     readonly secured?: Entries;
   };
-  /** The section for what no route matches at the usual ports; undefined for 404. */
+  /** The default backend, for unmatched requests at the standard ports; undefined for 404. */
   readonly fallback: string | undefined;
   readonly streams: readonly ProxyStream[];
   readonly doors: readonly Door[];
   readonly certificates: readonly Certificate[];
 }
 
-/** How a certificate is named that the proxy refuses. The next one in its Secret has another name. */
+/** The mark that identifies a rejected certificate. A new certificate in the same Secret has a different mark. */
 export const certificateMark = (secret: string, pem: string): string => `${secret} ${digest(pem)}`;
 /** The same for a regular expression. */
 export const patternMark = (pattern: string): string => `pattern ${digest(pattern)}`;
-/** The same for a port that it cannot have. */
+/** The same for a port that the proxy cannot bind. */
 export const doorMark = (port: number): string => `port ${port}`;
-/** Undefined for what is no port. */
+/** The port of a mark; undefined for other kinds of mark. */
 export function doorOf(mark: string): number | undefined {
   const port = /^port (\d+)$/.exec(mark)?.[1];
   return port === undefined ? undefined : Number(port);
@@ -86,8 +87,8 @@ interface WantedSection extends Omit<ProxySection, 'servers'> {
 }
 
 /**
- * What the proxy refuses is left out, and passed to `onRefused`. A refused section answers 503, and has no servers, as
- * they may be to blame.
+ * Parts that the proxy rejected are left out and passed to `onRefused`. A rejected section answers 503 and has no
+ * servers, as they may be the cause.
  */
 export function siteOf(
   { doors, hosts, fallback, streams, certificates, tlsHosts }: HttpRoutes,
@@ -196,11 +197,11 @@ export function certificateFile(secret: string): string {
   return `${isShort ? name : `${name.slice(0, FILE_NAME_LIMIT)}_${digest(name)}`}.pem`;
 }
 
-/** No host is named so. */
+/** `-` is not a valid host name. */
 const siteName = ({ port, host }: Pick<HostRoutes, 'port' | 'host'>): string =>
   `${port}:${host === '' ? '-' : host}`;
 
-/** Reads the name of a site again. */
+/** Parses a name made by `siteName`. */
 export function placeIn(name: string): HostPlace {
   const [port, host] = name.split(/:(.*)/s) as [string, string];
   return { port: Number(port), host: host === '-' ? '' : host };
@@ -209,7 +210,7 @@ export function placeIn(name: string): HostPlace {
 const hasConditions = ({ routes }: HostRoutes): boolean =>
   routes.some(({ path, conditions = [] }) => path.type === 'regex' || conditions.length > 0);
 
-/** Names its Service for whoever reads the proxy's statistics, and differs with all that is in it. */
+/** Contains the Service's name, for readers of the proxy's statistics, and a hash of the section's content. */
 function sectionName({ backends, settings }: Pick<HttpRoute, 'backends' | 'settings'>): string {
   const [first] = backends;
   const name = first === undefined ? 'none' : `${first.namespace}_${first.service}_${first.port}`;
@@ -221,7 +222,7 @@ function sectionName({ backends, settings }: Pick<HttpRoute, 'backends' | 'setti
 /** The proxy's scale for weights. */
 const WEIGHT_LIMIT = 256;
 
-/** Each Service gets its share, however many servers it has. */
+/** Scales weights so that each Service gets its share of traffic, however many servers it has. */
 function shared(
   parts: readonly (readonly [number, readonly ProxyServer[]])[],
 ): readonly ProxyServer[] {

@@ -1,4 +1,4 @@
-// The part of the proxy that leads streams: by the host that a client names in TLS, or by the port alone. Pure.
+// The proxy's configuration for TCP and TLS streams, which are routed by SNI or by the port alone. Pure.
 //
 //   port --passed--> pod                                TLS goes on as it came
 //     |---opened--> own socket, where TLS ends --> pod
@@ -17,28 +17,28 @@ export interface ProxyStream extends HostPlace {
 export interface StreamParts {
   readonly streams: readonly ProxyStream[];
   readonly doors: readonly Door[];
-  /** The hosts of the web part. */
+  /** The hosts that the HTTP frontend serves. */
   readonly hosts: readonly HostPlace[];
-  /** The lines that listen to the outside at a port. */
+  /** The `bind` lines for an external port. */
   readonly listen: (port: number) => readonly string[];
-  /** What follows a socket within the proxy, so that only its own processes may use it. */
+  /** The options of an internal socket, which restrict it to the proxy's own processes. */
   readonly own: string;
   /** The file that names the certificates of a port. */
   readonly certificates: (port: number) => string;
 }
 
-/** Clients that speak first, but no TLS, are sent away after this. */
+/** Clients that send no TLS ClientHello are disconnected after this time. */
 const HELLO_LIMIT = '5s';
-/** Streams may be silent for long. */
+/** Streams may be idle for a long time. */
 const SILENCE_LIMIT = '1h';
 
 export const isStreamDoor = ({ type }: Door): boolean => type === 'tls' || type === 'tcp';
 
-/** Where the web part listens if streams have its port. */
+/** Where the HTTP frontend listens if it shares its port with streams. */
 export const webSocket = (port: number): string => `unix@web-${port}.sock`;
 const openedSocket = (port: number): string => `unix@opened-${port}.sock`;
 
-/** What all sections of streams have in common. They come after those of the web. */
+/** The defaults of all stream sections, which come after the HTTP sections. */
 export const STREAM_DEFAULTS: readonly string[] = [
   'defaults',
   '  mode tcp',
@@ -74,7 +74,7 @@ function tlsPart({ port }: Door, parts: StreamParts): readonly string[] {
   const streams = parts.streams.filter((one) => one.port === port);
   const opened = streams.filter(({ type }) => type === 'opened');
   const hasWeb = doors.some((door) => door.port === port && door.type === 'https');
-  // A host of the web may be one of those that a wildcard of streams stands for.
+  // A stream's wildcard may also match an HTTP host.
   const streamed = new Set(streams.map(({ host }) => host));
   const web = hosts
     .filter(({ host }) => hasWeb && host !== '' && !streamed.has(host))
@@ -108,7 +108,7 @@ function tlsPart({ port }: Door, parts: StreamParts): readonly string[] {
   ];
 }
 
-/** The narrowest host comes first. One star stands for one label, and two for any number, as for the web. */
+/** The most specific host comes first. As for HTTP, one star matches one label, and two match any number. */
 function choices(
   asked: string,
   targets: readonly { readonly host: string; readonly section: string }[],

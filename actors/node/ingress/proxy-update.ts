@@ -1,4 +1,4 @@
-// What changes at a running proxy: by commands where it can, else by loading its configuration anew. Pure.
+// Plans an update of the running proxy: by runtime API commands where possible, otherwise by a reload. Pure.
 //
 //   what it runs + what it shall serve --updateOf--> commands, or none when it has to load anew; what it runs then
 
@@ -6,12 +6,12 @@ import { mapFile } from './proxy-lines.ts';
 import { certificateFile } from './proxy-site.ts';
 import type { ProxySection, ProxyServer, ProxySite } from './proxy-site.ts';
 
-/** A section as it was loaded, with room for more servers. */
+/** A section as it was loaded, with spare server slots. */
 export interface LoadedSection extends Omit<ProxySection, 'servers'> {
   readonly slots: readonly (ProxyServer | undefined)[];
 }
 
-/** What a proxy runs. */
+/** The configuration that a proxy is running. */
 export interface LoadedSite extends Omit<ProxySite, 'sections' | 'patterns'> {
   /** Absent in what release 0.2.0 left running. */
   readonly patterns?: readonly string[];
@@ -26,16 +26,16 @@ export interface ProxyCommand {
 
 export interface ProxyUpdate {
   readonly next: LoadedSite;
-  /** Undefined where the configuration has to be loaded. */
+  /** Undefined if a reload is needed. */
   readonly commands: readonly ProxyCommand[] | undefined;
 }
 
 /** In the order in which they are changed. */
 export const MAPS = ['secured', 'exact', 'prefix', 'hosts', 'challenges'] as const;
 
-/** With more to say than this, loading anew is quicker. */
+/** With more commands than this, a reload is faster. */
 const COMMANDS_LIMIT = 2_000;
-/** A command with a text has to fit into one buffer of the proxy. */
+/** A command with a payload must fit into one HAProxy buffer. */
 const TEXT_LIMIT_BYTES = 15_000;
 const SLOTS_LEAST = 4;
 
@@ -52,7 +52,7 @@ export function updateOf(running: LoadedSite | undefined, site: ProxySite): Prox
   const commands: ProxyCommand[] = [];
   const ends: ProxyCommand[] = [];
   for (const section of running.sections) {
-    // One that nobody needs any more stays without servers until something else is loaded.
+    // An unused section stays, without servers, until the next reload.
     const slots = reslotted(section.slots, wanted.get(section.name)?.servers ?? []);
     if (slots === undefined) return fresh;
     sections.push({ ...section, slots });
@@ -61,7 +61,7 @@ export function updateOf(running: LoadedSite | undefined, site: ProxySite): Prox
   for (const name of MAPS) {
     for (const one of mapCommands(name, running.maps[name], site.maps[name])) commands.push(one);
   }
-  // Until then paths have led to these servers.
+  // These servers are removed last, since paths were routed to them until now.
   for (const one of ends) commands.push(one);
   for (const [i, { secret, pem }] of site.certificates.entries()) {
     if (pem === running.certificates[i]!.pem) continue;
@@ -71,7 +71,7 @@ export function updateOf(running: LoadedSite | undefined, site: ProxySite): Prox
   return commands.length > COMMANDS_LIMIT ? fresh : { next: { ...site, sections }, commands };
 }
 
-/** What no command changes. The lines of a section are in its name. */
+/** The parts that only a reload can change. A section's name already reflects its lines. */
 const frameOf = ({
   choices,
   fallback,
@@ -87,12 +87,12 @@ const frameOf = ({
   Object.keys(maps.hosts).some((host) => host.includes(':**.')),
   hasExact(maps),
   maps.secured === undefined,
-  // Streams with a wildcard name the hosts that are not theirs.
+  // The rules for wildcard streams list the HTTP hosts that they must not match.
   streams.some(({ host }) => host === '' || host.startsWith('*')) && Object.keys(maps.hosts),
   certificates.map(({ secret, port, hosts }) => [secret, port, hosts]),
 ];
 
-/** Few sites have any, and all others are spared the question. */
+/** Few sites have exact paths, so the others skip that lookup. */
 export const hasExact = ({ exact }: Pick<ProxySite['maps'], 'exact'>): boolean =>
   Object.keys(exact).length > 0;
 

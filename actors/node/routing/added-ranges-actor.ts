@@ -1,5 +1,5 @@
-// The actor that makes cluster addresses work on this machine in ranges that were added after the zone was founded,
-// and restores the local route of any range when another program has removed it.
+// The actor that makes cluster IPs work on this machine in Service ranges added after the zone was created. It also
+// restores the local route of any range if another program has removed it.
 //
 //   record --changed--> a local route for each new range --> the sets of the rules
 
@@ -16,7 +16,7 @@ import type { OpenServiceRange } from './service-range.ts';
 import type { MachineShell } from './services/machine-shell.ts';
 import { familyOf } from './services/frontends.ts';
 
-/** A network of the machine may be in the way, and go later. */
+/** A range may conflict with one of the machine's networks, which may be removed later. */
 const RETRY_MS = 30_000;
 const RECONCILE_INTERVAL_MS = 30_000;
 
@@ -31,17 +31,17 @@ const isOpenIn = (printed: string, range: string): boolean =>
 export interface AddedRangesOptions {
   readonly store: Pick<Store, 'view' | 'watch'>;
   readonly open: OpenServiceRange;
-  /** Undefined where Services pass through this process. */
+  /** Undefined if Services go through the userspace proxy. */
   readonly rules: PacketRules | undefined;
   /** Undefined like `rules`. */
   readonly shell?: Pick<MachineShell, 'ask'> | undefined;
   readonly memory: AddedRangesMemory;
 }
 
-/** What the machine has. It outlives a restart of the actor, as routes and rules do. */
+/** The state of the machine. It outlives a restart of the actor, as routes and rules do. */
 export interface AddedRangesMemory {
   readonly opened: Set<string>;
-  /** In the rules; at first those that the zone was founded with. */
+  /** The ranges in the nftables rules; initially the ones that the zone was created with. */
   shown: readonly string[];
 }
 
@@ -135,7 +135,7 @@ function opened(
   ctx.after('open', RETRY_MS, { type: 'changed' });
 }
 
-/** The sets take no range that is a part of another. */
+/** nftables sets reject a range that is contained in another. */
 function show({ store, memory, rules }: AddedRangesState): void {
   const added = Object.keys(addedRanges(store.view)).filter((range) => memory.opened.has(range));
   const next = widestRanges([...networkOf(store.view).services, ...added]);

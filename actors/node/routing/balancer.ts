@@ -4,13 +4,13 @@ import { hash32 } from '../../kinds/values/stable-hash.ts';
 import { USUAL_STAY_SECONDS } from './route-table.ts';
 import type { Endpoint, Route } from './route-table.ts';
 
-/** The clients of one route that are remembered. Those that came last stay, the others are led by their hash. */
+/** How many clients are remembered per route. The most recent stay; the others are routed by their hash. */
 const CLIENTS_LIMIT = 65_536;
 
 export interface Balancer {
   /**
-   * All endpoints, in the order in which to try them for a connection from `client`. `nowMs` is monotonic. With affinity
-   * a client comes back to where it was, also when there are more endpoints now.
+   * All endpoints, in the order in which to try them for a connection from `client`. `nowMs` is monotonic. With session
+   * affinity a client returns to its previous endpoint, even if endpoints have been added since.
    */
   readonly order: (
     route: Pick<Route, 'key' | 'isSticky' | 'staySeconds' | 'endpoints'>,
@@ -41,11 +41,11 @@ export function createBalancer(): Balancer {
       stays.set(key, clients);
       const last = clients.get(client);
       const known = last !== undefined && nowMs < last.untilMs ? last.identity : undefined;
-      // Who asks for a shorter time wants clients to be spread anew after it.
+      // A shorter affinity timeout means that the user wants clients to be rebalanced when it expires.
       const isShort = staySeconds < USUAL_STAY_SECONDS;
       const order = byAffinity(endpoints, isShort ? `${client} ${nowMs}` : client);
       const first = order.find((endpoint) => identityOf(endpoint) === known) ?? order[0]!;
-      // Behind all others, since the first goes when there are too many.
+      // Move the client to the end, since the first entry is evicted when the map is full.
       clients.delete(client);
       if (clients.size === CLIENTS_LIMIT) clients.delete(clients.keys().next().value!);
       clients.set(client, { identity: identityOf(first), untilMs: nowMs + staySeconds * 1_000 });

@@ -1,4 +1,4 @@
-// Remembers which nodes behind Services are reachable and which pods are not ready, so that changes can be found.
+// Endpoint health: tracks which nodes behind Services are reachable and which pods are not ready, to detect changes.
 
 import type { Mesh, MemberEvent } from '../../../mesh/index.ts';
 import { memberOfNode } from '../../objects/node-member.ts';
@@ -9,7 +9,10 @@ import type { Outlook } from './route-table.ts';
 /** What this peer knows about one node. */
 export interface Standing {
   readonly isReachable: boolean;
-  /** It does not know yet which of its pods run, and the log may call some ready that its machine's restart has ended. */
+  /**
+   * The node's peer does not know yet which of its pods run. The store may still show pods as ready that a reboot has
+   * ended.
+   */
   readonly isStarting: boolean;
   /** The uids of its pods that their own peer reports as not ready. */
   readonly unready: readonly string[];
@@ -31,7 +34,7 @@ export function standingOf(
   };
 }
 
-/** Whether this may change where connections are led. */
+/** Whether this event may change where connections are routed. */
 export const changesStanding = (event: MemberEvent): boolean =>
   event.type === 'status' || event.keys.some((key) => key === 'unready' || key === 'isStarting');
 
@@ -40,7 +43,7 @@ export interface KeptOutlook extends Outlook {
   readonly renew: () => readonly Place[];
 }
 
-/** `node` is the name of this peer's Node, and `zone` the failure domain that its labels say. */
+/** `node` is the name of this peer's Node, and `zone` is the topology zone in its labels. */
 export function createKeptOutlook(
   { node, ...more }: Pick<Outlook, 'node' | 'isDirect'>,
   standingOf: (node: string) => Standing,
@@ -52,7 +55,7 @@ export function createKeptOutlook(
     known.set(at, standing);
     return standing;
   };
-  // The rules of this machine stay while its own peer starts, and so do its pods then.
+  // This machine's rules stay in place while its own peer starts, so its own pods stay endpoints too.
   const isLedTo = (at: string, { isReachable, isStarting }: Standing): boolean =>
     isReachable && (at === node || !isStarting);
   return {

@@ -1,4 +1,5 @@
-// Forwards a connection to a ready endpoint, and tries the next when one cannot be reached, at last in other zones.
+// The userspace proxy: forwards a connection to a ready endpoint. If that fails it tries the next, and finally other
+// zones.
 
 import type { Duplex } from 'node:stream';
 import { joinStreams } from '../../../mesh/index.ts';
@@ -36,9 +37,9 @@ export interface Reach {
   readonly dial: (host: string, port: number) => Promise<Result<Duplex>>;
   /** The same with datagrams, as a stream of `datagram-stream.ts`. Absent where none are forwarded. */
   readonly dialDatagrams?: (host: string, port: number) => Promise<Result<Duplex>>;
-  /** The way to pods of other zones. */
+  /** Connects to pods in other zones. */
   readonly elsewhere: Pick<Elsewhere, 'zones' | 'connect'>;
-  /** Which pods may reach which. Without it everybody may. */
+  /** The network policy evaluator. Without it, all connections are allowed. */
   readonly judge?: PolicyJudge;
 }
 
@@ -80,7 +81,7 @@ export function createForwarder(reach: Reach, balancer: Balancer, clock: Clock):
       missed,
     );
     if (here !== undefined) return here;
-    // Only connections of TCP go to other zones.
+    // Only TCP connections go to other zones.
     if (route.protocol !== 'TCP') return undefined;
     // The pod that it would reach in another zone is unknown here, and so is its address.
     if (!mayReach(client, 'TCP', { address: '', port: route.port })) return undefined;

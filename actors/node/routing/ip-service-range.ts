@@ -12,13 +12,13 @@ const run = promisify(execFile);
 const LIMIT_MS = 5_000;
 const SAID_LIMIT = 200;
 
-// Marked like the kernel's own routes, which programs that manage networks leave alone.
+// Marked like the kernel's own routes, which network managers leave alone.
 const routeTo = (range: string): readonly string[] =>
   range.includes(':')
     ? ['-6', 'route', 'replace', 'local', range, 'dev', 'lo', 'proto', 'kernel']
     : ['route', 'replace', 'local', range, 'dev', 'lo', 'proto', 'kernel', 'scope', 'host'];
 
-/** For IPv6, a local route alone lets nobody listen there. */
+/** For IPv6, a local route alone does not let programs bind to these addresses. */
 const NONLOCAL_BIND = '/proc/sys/net/ipv6/ip_nonlocal_bind';
 
 /**

@@ -15,7 +15,7 @@ export interface Front {
   /** HOST:PORT. */
   readonly address: string;
   readonly endpoints: number;
-  /** Ready pods in other zones that are heard; absent when there are none. */
+  /** Ready pods in other reachable zones; absent when there are none. */
   readonly elsewhere?: number;
 }
 
@@ -41,7 +41,7 @@ export interface OpenSocket {
   readonly listening: Listening | undefined;
 }
 
-/** The sockets for connections, and the places that the kernel leads. */
+/** The userspace proxy listeners, and the frontends that the kernel routes. */
 export function frontsOf(
   {
     slots,

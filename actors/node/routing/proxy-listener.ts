@@ -1,4 +1,4 @@
-// The port for listening sockets that accept the connections of a route.
+// The port for userspace proxy listeners, which accept the connections of a route.
 
 import type { Duplex } from 'node:stream';
 import type { Result } from '../../../runtime/index.ts';

@@ -1,4 +1,4 @@
-// Decides which sockets this peer opens for each route. Pure.
+// Decides which userspace proxy listeners this peer opens for each route. Pure.
 
 import type { Route } from './route-table.ts';
 import { familyOf, needsFront } from './services/frontends.ts';
@@ -24,14 +24,13 @@ export interface FrontSocket {
   readonly protocol: 'TCP' | 'UDP';
   readonly side: Side;
   /**
-   * - connections: those for the Service come here.
-   * - rest: the kernel leads connections here for the endpoints that it does not reach.
-   * - health: load balancers ask here whether this machine has pods of the Service.
+   * `connections`: all connections to the Service. `rest`: connections that the kernel redirects here for endpoints
+   * that it cannot reach. `health`: load balancer health checks (`healthCheckNodePort`).
    */
   readonly takes: 'connections' | 'rest' | 'health';
 }
 
-/** `isKernel` says that the kernel leads all addresses of Services, but for the one on loopback. */
+/** `isKernel` means that the kernel routes all Service addresses except the one on loopback. */
 export function socketsOf(
   route: Route,
   places: FrontPlaces,
@@ -88,5 +87,5 @@ export function socketsOf(
   ];
 }
 
-/** What follows the route's key in the name of the socket for the rest. */
+/** The suffix after the route's key in the name of a `rest` socket. */
 export const restName = (side: Side, host: string): string => ` ${side} ${host}`;

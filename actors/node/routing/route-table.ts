@@ -11,7 +11,7 @@ import type { Stored } from '../../kinds/kinds.ts';
 import { endpointsHere, nearestEndpoints } from './services/endpoint-choice.ts';
 import type { Candidate, Here } from './services/endpoint-choice.ts';
 
-/** How long clients stay where a Service says nothing of it, as Kubernetes has it. */
+/** The default session affinity timeout, as in Kubernetes. */
 export const USUAL_STAY_SECONDS = 10_800;
 
 /** No client has this address. */
@@ -27,7 +27,7 @@ export interface PodEndpoint {
   readonly addresses?: readonly string[];
 }
 
-/** An endpoint that is not a pod: a peer's API, or an address that somebody wrote into a slice. */
+/** An endpoint that is not a pod: a peer's API server, or an address that a user wrote into an EndpointSlice. */
 export interface AddressEndpoint {
   readonly address: string;
   readonly port: number;
@@ -39,24 +39,24 @@ export type TransportProtocol = 'TCP' | 'UDP' | 'SCTP';
 
 /** How a port is reached from outside the cluster, besides its node port. */
 export interface Outside {
-  /** Addresses that lead to this machine for this Service. */
+  /** The Service's external IPs. */
   readonly addresses: readonly string[];
-  /** Those of load balancers, which only `sources` may use, if there are any. */
+  /** Load balancer addresses. If `sources` is not empty, only those ranges may use them. */
   readonly balancers: readonly string[];
   readonly sources: readonly string[];
-  /** Whether only pods of this machine may answer; its own pods and programs are not bound by that. */
+  /** `externalTrafficPolicy: Local`. It does not apply to this machine's own pods and host processes. */
   readonly isLocal: boolean;
   /** For connections from outside. */
   readonly endpoints: readonly Endpoint[];
-  /** The port at which load balancers ask whether this machine has such pods. */
+  /** The `healthCheckNodePort`, at which load balancers ask whether this machine has local pods. */
   readonly healthPort: number | undefined;
-  /** How many pods of this machine are ready. Those that end still serve, but get nobody sent any more. */
+  /** How many local pods are ready. Terminating pods still serve, but must not attract new traffic. */
   readonly readyHere: number;
 }
 
 /** One port of a Service, with its endpoints. */
 export interface Route {
-  /** NAMESPACE/NAME:PORT, with /UDP or /SCTP behind it for these. */
+  /** NAMESPACE/NAME:PORT, followed by /UDP or /SCTP for those protocols. */
   readonly key: string;
   readonly namespace: string;
   readonly service: string;
@@ -64,23 +64,23 @@ export interface Route {
   readonly port: number;
   readonly protocol: TransportProtocol;
   readonly clusterIP: string;
-  /** With those of other families. */
+  /** The cluster IPs of all IP families. */
   readonly clusterIPs: readonly string[];
   readonly nodePort: number | undefined;
-  /** Whether a client stays with the same endpoint. */
+  /** Whether the Service has session affinity. */
   readonly isSticky: boolean;
-  /** So long after its last connection began. */
+  /** The session affinity timeout, counted from the start of a client's last connection. */
   readonly staySeconds: number;
   /** For connections from inside the cluster. */
   readonly endpoints: readonly Endpoint[];
   readonly outside: Outside;
-  /** Whether other zones may have pods of the Service, so that somebody must listen where none is here. */
+  /** Whether other zones may have pods of the Service, so that a listener is needed even without endpoints here. */
   readonly isShared?: boolean;
-  /** As in service-places.ts. */
+  /** As in services/frontends.ts. */
   readonly isRetried?: boolean;
 }
 
-/** What this peer knows beyond the log. */
+/** What this peer knows about endpoint health beyond what is in the store. */
 export interface Outlook extends Here {
   readonly isReachable: (node: string) => boolean;
   /** Whether the pod's own peer reports it as not ready. */
@@ -90,9 +90,9 @@ export interface Outlook extends Here {
 }
 
 /**
- * The ports of a Service with a cluster address. An endpoint counts when it is ready and its node is not suspected. So
- * the endpoints of a dead peer disappear at once, without waiting for the log, as do those that their own peer reports
- * as not ready. Pure.
+ * The routes for the ports of a Service with a cluster IP. An endpoint counts if it is ready and its node is not
+ * suspected. So the endpoints of a dead peer disappear at once, without waiting for a write to the store, as do pods
+ * that their own peer reports as not ready. Pure.
  */
 export function routesOf(
   service: Stored<'Service'>,
@@ -102,7 +102,7 @@ export function routesOf(
   const { type, clusterIP = '', sessionAffinity, ports = [], ...spec } = service.spec ?? {};
   if (type === 'ExternalName' || clusterIP === 'None') return [];
   const { namespace = '', name = '' } = service.metadata ?? {};
-  // Load balancers ask once for the whole Service.
+  // There is one health check port for the whole Service.
   const asked = ports.findIndex(({ protocol }) => protocol !== 'SCTP');
   const frontends = {
     addresses: addressesOf(spec.externalIPs ?? []),
@@ -136,7 +136,7 @@ export function routesOf(
         healthPort: isLocal && index === asked ? spec.healthCheckNodePort : undefined,
         readyHere: isLocal ? readyAt(outlook.node, candidates) : 0,
       },
-      // A peer that was killed refuses at once, and others notice a moment later.
+      // A killed peer refuses connections at once, but other peers notice only a moment later.
       ...(isApi(service) && { isRetried: true }),
     };
   });
@@ -146,8 +146,8 @@ const readyAt = (here: string, candidates: readonly Candidate<Endpoint>[]): numb
   candidates.filter(({ node, isEnding }) => node === here && !isEnding).length;
 
 /**
- * The kernel refuses all changes when one of them has the same address twice, or a text that is none. So no text of
- * users gets there as it is.
+ * nftables rejects a whole transaction that has a duplicate or invalid address, so user input never gets there
+ * verbatim.
  */
 const addressesOf = (texts: readonly string[]): readonly string[] => [
   ...new Set(texts.flatMap((text) => canonicalAddress(text) ?? [])),
@@ -156,11 +156,11 @@ const addressesOf = (texts: readonly string[]): readonly string[] => [
 function sourceRangesOf({ metadata, spec }: Stored<'Service'>): readonly string[] {
   const texts = sourceRangeTexts(metadata, spec?.loadBalancerSourceRanges);
   const sources = widestRanges(texts);
-  // An empty list admits everybody, so one that cannot be read must not become empty.
+  // An empty list allows all sources, so an invalid list must not become empty.
   return sources.length === 0 && texts.length > 0 ? [NOBODY] : sources;
 }
 
-/** A load balancer of mode `Proxy` has connections of its own, which must come from it. */
+/** With `ipMode: Proxy`, traffic must really pass through the load balancer, so its address is not routed here. */
 const balancersOf = ({ status }: Stored<'Service'>): readonly string[] =>
   addressesOf(
     (status?.loadBalancer?.ingress ?? []).flatMap((ingress) => {
@@ -186,14 +186,14 @@ function candidatesOf(
     if (node !== undefined && !outlook.isReachable(node)) return [];
     const [text = ''] = addresses;
     const ip = canonicalAddress(text);
-    // Slices may have names of hosts, which only a front can look up.
+    // EndpointSlices may contain host names, which only the userspace proxy can resolve.
     const address = ip ?? text;
     const candidate = (endpoint: Endpoint) => [{ endpoint, node, isEnding, hints: hintsOf(one) }];
     const podUid = targetRef?.uid;
     if (podUid === undefined) {
       return mayLeadTo(service, address, node === outlook.node) ? candidate({ address, port }) : [];
     }
-    // Whatever ends is reported as well.
+    // Terminating pods are reported as not ready too, so the report is ignored for them.
     const isServing = isAlwaysReady || isEnding || !outlook.isDoubted(node ?? '', podUid);
     if (node === undefined || !isServing) return [];
     const isDirect = ip !== undefined && outlook.isDirect?.(node, ip) === true;
@@ -201,7 +201,7 @@ function candidatesOf(
   });
 }
 
-/** A pod with addresses of two families is in two slices, and one endpoint. */
+/** A dual-stack pod appears in two EndpointSlices but is one endpoint. */
 function joinFamilies(candidates: readonly Candidate<Endpoint>[]): readonly Candidate<Endpoint>[] {
   const joined = new Map<string, Candidate<Endpoint>>();
   for (const candidate of candidates) {
@@ -234,8 +234,8 @@ function hintsOf({ hints }: SliceEndpoint): Candidate<Endpoint>['hints'] {
 }
 
 /**
- * A slice must not give access to private ports of a machine. Only a peer whose own API listens there may reach
- * itself.
+ * An EndpointSlice must not give access to a machine's private ports. The only exception is a peer reaching its own API
+ * server.
  */
 const mayLeadTo = (service: Stored<'Service'>, address: string, isHere: boolean): boolean =>
   specialIpProblems(address).length === 0 || (isApi(service) && isHere);
@@ -249,7 +249,9 @@ export interface RouteChange {
   readonly next: Route | undefined;
 }
 
-/** The routes of all Services. What forwards connections, this process or the kernel, only has to apply its changes. */
+/**
+ * The routes of all Services. The data plane, whether the userspace proxy or the kernel, only has to apply its changes.
+ */
 export interface RouteTable {
   readonly get: (key: string) => Route | undefined;
   readonly all: () => readonly Route[];

@@ -1,4 +1,5 @@
-// The actor that listens for each port of each Service on this machine, and keeps the routes behind them up to date.
+// The actor that does kube-proxy's job on this machine: keeps the routes of all Services up to date, and opens their
+// listeners.
 //
 //   Service, slice, member --changed--> routes of the affected Services --> open and close their listeners
 //   connection at a listener --(not through the mailbox)--> forwarder --> endpoint
@@ -35,19 +36,19 @@ import type { Place } from './services/frontends.ts';
 const SETTLE_MS = 20;
 /** A socket that could not be opened is tried again after this time. */
 const RETRY_MS = 5_000;
-/** Names the failure domain of a Node. */
+/** The topology zone of a Node. */
 const ZONE_LABEL = 'topology.kubernetes.io/zone';
 
 export interface RoutingOptions extends FrontPlaces, PortOwnership {
   readonly mesh: Pick<Mesh, 'member' | 'memberNamed' | 'onMember'>;
   readonly listener: FrontListener;
-  /** For UDP. Absent where only the kernel leads datagrams, or nobody. */
+  /** For UDP. Absent if only the kernel routes datagrams, or nothing does. */
   readonly datagramListener?: FrontListener;
   readonly forwarder: Forwarder;
   readonly balancer: Balancer;
   readonly elsewhere: Pick<Elsewhere, 'zones' | 'isShared' | 'onShared'>;
   readonly fronts: FrontBoard;
-  /** Absent where connections to Services only pass through this process. */
+  /** Absent if Services go only through the userspace proxy. */
   readonly kernel?: KernelServices;
   /** The pods of other machines that the kernel reaches. Default: none. */
   readonly ways?: PodWays;
@@ -86,12 +87,12 @@ interface RoutingState extends RoutingOptions {
   /** The sockets that could not be opened, by name: logged once, then tried again. */
   readonly refused: Map<string, FrontSocket>;
   readonly stops: readonly (() => void)[];
-  /** The sockets for the kernel that are still being opened since the start. */
+  /** The sockets that the kernel's rules need and that are still being opened at startup. */
   readonly first: Set<string>;
-  /** Tells the kernel's rules that there are no more of them. */
+  /** Tells the nftables writer that all of these sockets are open. */
   readonly tellFirst: () => void;
   readonly refreshPods: (() => void) | undefined;
-  /** The ports that had several claimants when the kernel was last told. */
+  /** The ports that had several claimants at the last update of the kernel. */
   contested: readonly number[];
   isSettling: boolean;
 }
@@ -172,7 +173,7 @@ export const routingActor: Actor<RoutingMessage, RoutingState, RoutingOptions> =
 
 type Ctx = Context<RoutingMessage>;
 
-/** Pods here, and those of machines to which there is a way. */
+/** The kernel reaches local pods, and pods on machines to which it has a path. */
 const directness =
   ({ nodeName, ways }: RoutingOptions) =>
   (node: string, address: string): boolean =>
@@ -245,7 +246,7 @@ function refresh(state: RoutingState, ctx: Ctx): void {
   for (const { old, next } of changes) lead(state, (next ?? old)!.key);
 }
 
-/** Tells the kernel where the addresses of a route lead. */
+/** Updates the kernel's DNAT rules for the addresses of a route. */
 function lead(state: RoutingState, key: string): void {
   const { kernel, routes, slots } = state;
   if (kernel === undefined) return;
@@ -285,7 +286,7 @@ function routesNow({ view, outlook, elsewhere }: RoutingState, key: string): rea
 function close({ slots, refused, kernel }: RoutingState, name: string): void {
   const slot = slots.get(name);
   if (slot?.socket.takes === 'rest') {
-    // The kernel leads connections here until it has the rules that it is told of at the end of this refresh.
+    // The kernel routes connections to this socket until it has the rules written at the end of this refresh.
     void Promise.resolve()
       .then(() => kernel?.settled())
       .then(() => slot.listening?.close());
@@ -322,7 +323,7 @@ function listen(state: RoutingState, ctx: Ctx, socket: FrontSocket, wanted: numb
   );
 }
 
-/** The route with those of its endpoints that a socket stands for. */
+/** The route, reduced to the endpoints that a socket proxies to. */
 function routeAt(route: Route, { side, takes, host }: FrontSocket): Route {
   const endpoints = side === 'outside' ? route.outside.endpoints : route.endpoints;
   if (takes !== 'rest') return side === 'outside' ? { ...route, endpoints } : route;

@@ -3,7 +3,7 @@
 import type { Result } from '../../../runtime/index.ts';
 
 /**
- * Makes the cluster addresses of Services, a range such as `10.96.0.0/12`, local to this machine, so that its pods'
- * connections to them arrive here. May be repeated. Errors have messages for people, with a remedy.
+ * Makes a range of cluster IPs, such as `10.96.0.0/12`, local to this machine, so that its pods' connections to them
+ * arrive here. Idempotent. Error messages are for users and include a remedy.
  */
 export type OpenServiceRange = (range: string) => Promise<Result<void>>;

@@ -1,4 +1,4 @@
-// Listens for Services' connections over the machine's TCP stack.
+// Adapter: the userspace proxy's TCP listener.
 
 import { createServer } from 'node:net';
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';

@@ -1,4 +1,4 @@
-// Listens for the datagrams of Services: those of one client are one connection, until it is silent for long.
+// Adapter: the userspace proxy's UDP listener. One client's datagrams count as one connection until an idle timeout.
 
 import { createSocket } from 'node:dgram';
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
@@ -7,9 +7,9 @@ import type { DatagramStream } from '../../objects/containers/datagram-stream.ts
 import type { FrontListener } from './proxy-listener.ts';
 import { socketErrorCode } from './tcp-proxy-listener.ts';
 
-/** The most clients of one socket at a time; others have no answer. */
+/** The limit on concurrent clients per socket; further clients get no reply. */
 const CLIENTS_LIMIT = 10_000;
-/** A client that is silent for this time, or at most twice as long, begins anew. */
+/** A client's session ends after it has been idle for this long, or at most twice as long. */
 const SILENCE_MS = 120_000;
 
 interface Client extends DatagramStream {
@@ -43,7 +43,7 @@ export function createUdpFrontListener(): FrontListener {
           }
         }, SILENCE_MS).unref();
         socket.on('message', (datagram, from) => {
-          // Such a client wants no answer, and sending one throws.
+          // Source port 0 means that no reply is wanted, and sending one throws.
           if (from.port === 0) return;
           const key = `${from.address} ${from.port}`;
           const known = clients.get(key);
@@ -55,7 +55,7 @@ export function createUdpFrontListener(): FrontListener {
         let isBound = false;
         // Errors may also occur later, and must not end the peer.
         socket.on('error', (error: NodeJS.ErrnoException) => {
-          // A socket that could not be bound would stay open, and another is opened with the next attempt.
+          // A socket that failed to bind would leak, since the next attempt opens another.
           if (!isBound) close();
           const message = `cannot listen on ${host}:${port}: ${error.message}`;
           resolve(failed(new SkeinError(socketErrorCode(error), message, {}, error)));

@@ -1,5 +1,5 @@
-// Finds ports that other programs have, before the proxy is told to listen there. A running proxy that does not get one
-// refuses all that is new, and does not say why.
+// Detects port conflicts before HAProxy is reloaded. If it cannot bind one port, a running HAProxy rejects the whole
+// new configuration without saying why.
 
 import { createServer } from 'node:net';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
@@ -7,14 +7,14 @@ import type { Result } from '../../../../runtime/index.ts';
 import { USUAL_DOORS } from '../../../objects/ingress/http-routes.ts';
 import { doorMark } from '../proxy-site.ts';
 
-/** Where a configuration listens, with the ports that clients know. */
+/** The bind addresses of a configuration, with the ports that clients use. */
 const placesIn = (text: string): ReadonlyMap<string, number> =>
   new Map([...text.matchAll(/^ {2}bind (\S+) name (\d+)/gm)].map(([, at, port]) => [at!, +port!]));
 
 /**
- * Whether the proxy can listen where the next configuration wants it, beside where it does already. Errors: conflict,
- * forbidden; with the ports in the details if all others can be served without them. No Gateway gets those that are `kept`
- * for the peer: it may not listen there yet, and could not start while the proxy does.
+ * Checks that the proxy can bind the addresses that the next configuration adds. Errors: conflict, forbidden; the
+ * details list the ports if everything else can be served without them. No Gateway gets a port in `kept`, which is
+ * reserved for the peer: the peer may not be listening there yet, and could not start while the proxy does.
  */
 export async function checkPlaces(
   next: string,

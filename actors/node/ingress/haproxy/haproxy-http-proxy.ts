@@ -1,4 +1,4 @@
-// HAProxy as this machine's HTTP proxy: its files, its start, and each change while it runs.
+// Adapter: runs HAProxy as this machine's HTTP proxy. Writes its files, starts it, and applies changes while it runs.
 //
 //   site --updateOf--> commands -----------------------------------> files for the next start
 //                 └--> files --checked--> started, or loaded anew by the process that keeps the others
@@ -33,19 +33,19 @@ import type { ProxyMaster } from './proxy-console.ts';
 
 const MASTER_SOCKET = 'master.sock';
 const PID_FILE = 'haproxy.pid';
-/** What the running proxy has, for a peer that starts later. */
+/** Records what the running proxy serves, for the peer's next run. */
 const RUNNING = 'running.json';
 const NEXT = 'next.cfg';
 const PROBE = 'probe.cfg';
 
-/** How long a proxy may take to load its configuration, and how often it is asked. */
+/** How long HAProxy may take to load its configuration, and how often it is polled. */
 const LOAD_LIMIT_MS = 15_000;
 const LOOK_MS = 20;
 
 export interface HaproxyOptions extends Pick<ProxyPlace, 'directory' | 'ports'> {
   /** The addresses to listen on, as they are now. */
   readonly addresses: () => readonly string[];
-  /** Makes the certificate for hosts that have none: chain and key, PEM. */
+  /** Creates the default certificate for hosts that have none: chain and key, as PEM. */
   readonly makeCertificate: () => Promise<string>;
   /** Where the peer itself listens. */
   readonly ownPorts?: readonly number[];
@@ -62,7 +62,7 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
   const at = (name: string): string => join(directory, name);
   let known: Running | undefined;
   let written: ReadonlyMap<string, string> = new Map();
-  /** Of the process that keeps the others, when it answered last. */
+  /** The pid of the master process when it last answered. */
   let lastPid: number | undefined;
 
   const listeners = new Set<() => void>();
@@ -75,13 +75,13 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
     if (listeners.size === 0 || known === undefined) return;
     stopWatching ??= watchEnd(at(MASTER_SOCKET), () => {
       stopWatching = undefined;
-      // After each load the process starts itself anew, which ends its connections.
+      // The master re-executes itself at each reload, which closes its connections.
       if (isAlive(directory, PID_FILE, lastPid)) clock.setTimer(LOOK_MS, watch);
       else listeners.forEach((ended) => ended());
     });
   };
 
-  /** Only root and this peer may read them, because keys are among them. */
+  /** Only root and this peer may read the files, because they include private keys. */
   const put = async (name: string, text: string): Promise<void> => {
     await writeFile(at(`${name}.part`), text, { mode: 0o600 });
     await rename(at(`${name}.part`), at(name));
@@ -91,7 +91,7 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
     await mkdir(directory, { recursive: true, mode: 0o700 });
     const user = ownUser();
     if (user !== undefined) {
-      // The processes that see requests have sockets among themselves here. They cannot read the files.
+      // The worker processes have their internal sockets here. They cannot read the files.
       await chown(directory, 0, user.group);
       await chmod(directory, 0o710);
     }
@@ -104,7 +104,7 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
     );
   };
 
-  /** While it loads a configuration, it lives and does not answer. */
+  /** During a reload the master is alive but does not answer. */
   const findMaster = async (): Promise<ProxyMaster | undefined> => {
     const endMs = clock.monotonicMs() + LOAD_LIMIT_MS;
     for (;;) {
@@ -116,7 +116,7 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
     }
   };
 
-  /** Whether a proxy takes what was written for it. */
+  /** Checks whether HAProxy accepts the files written for it. */
   const checkNext = async (
     program: string,
     site: LoadedSite,
@@ -163,7 +163,7 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
     return failed(new SkeinError('unavailable', 'the proxy does not take its new configuration'));
   };
 
-  /** Keys of certificates that are no longer shown do not stay. */
+  /** Removes the keys of certificates that are no longer served. */
   const removeOld = async (files: ReadonlyMap<string, string>): Promise<void> => {
     const pems = (await readdir(directory)).filter((name) => /\.pem(\.part)?$/.test(name));
     const old = pems.filter((name) => name !== OWN_CERTIFICATE && !files.has(name));
@@ -183,7 +183,7 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
     const isSame = isRunning && JSON.stringify(known?.place) === JSON.stringify(place);
     const told = updateOf(isSame ? known?.site : undefined, site);
     if (told.commands?.length === 0) return ok(undefined);
-    // If this peer ends before it is done, the next one loads everything.
+    // If this peer stops before it is done, its next run does a full reload.
     await rm(at(RUNNING), { force: true });
     const done = told.commands && (await command(at(ADMIN_SOCKET), told.commands));
     const { next } = done?.ok === true ? told : updateOf(undefined, site);
@@ -197,7 +197,7 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
     }
     written = files;
     if (done?.ok !== true) {
-      // Commands may have worked in part. Otherwise it still runs what it ran.
+      // Commands may have been partly applied. After any other failure the proxy still runs its old configuration.
       if (done !== undefined) known = undefined;
       const checked = await checkNext(program, next, isRunning);
       if (!checked.ok) return checked;
@@ -211,7 +211,7 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
     return ok(undefined);
   };
 
-  /** One thing at a time: what ends it must not overtake what starts it. */
+  /** Calls are serialised, so that a stop cannot overtake a start. */
   let last: Promise<unknown> = Promise.resolve();
   const inTurn = (work: () => Promise<Result<void>>): Promise<Result<void>> => {
     const done = last
@@ -243,7 +243,7 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
         lastPid = undefined;
         if (master !== undefined) process.kill(master.pid, 'SIGUSR1');
         await rm(directory, { recursive: true, force: true });
-        // It was made for this alone, unless something else of the peer is in it.
+        // The parent directory was created for the proxy; it stays if the peer has other files in it.
         await rmdir(dirname(directory)).catch(() => undefined);
         return ok(undefined);
       }),

@@ -1,4 +1,4 @@
-// The program HAProxy of this machine: where it is, what it says of a configuration, and how it is started.
+// The HAProxy binary on this machine: finds it, checks a configuration with it, and starts it.
 
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync, readlinkSync, realpathSync } from 'node:fs';
@@ -9,7 +9,7 @@ import type { Result } from '../../../../runtime/index.ts';
 import type { ProxyUser } from '../proxy-files.ts';
 import { spawnUnprotected } from '../../../objects/containers/processes/peer-protection.ts';
 
-/** Services of the system often have a short PATH. */
+/** System services often have a short PATH. */
 const MORE_PLACES = ['/usr/sbin', '/usr/local/sbin', '/usr/local/bin', '/opt/homebrew/bin'];
 
 export function findProgram(): string | undefined {
@@ -17,10 +17,10 @@ export function findProgram(): string | undefined {
   return places.map((place) => join(place, 'haproxy')).find((path) => existsSync(path));
 }
 
-/** The package makes this user. */
+/** The HAProxy package creates the user `haproxy`. */
 const USERS = ['haproxy', 'nobody'];
 
-/** Whom the processes that see requests belong to. Only root can give them to somebody else. */
+/** The user that the worker processes run as. Only root can switch to another user. */
 export function ownUser(): ProxyUser | undefined {
   if (process.getuid?.() !== 0) return undefined;
   const known = readFileSync('/etc/passwd', 'latin1');
@@ -40,12 +40,12 @@ function pidIn(path: string): number {
 }
 
 /**
- * Whether the process that this file names lives, and works in this directory: numbers are given out again. With each
- * load the proxy writes the file anew, and meanwhile `lastPid` counts.
+ * Whether the process in this pid file is alive and has this working directory, since pids are reused. HAProxy rewrites
+ * the file at each reload, and `lastPid` is used meanwhile.
  */
 export function isAlive(directory: string, pidFile: string, lastPid = 0): boolean {
   const pid = pidIn(join(directory, pidFile)) || lastPid;
-  // By 0 a process means itself.
+  // Pid 0 would refer to the caller itself.
   if (pid === 0) return false;
   try {
     process.kill(pid, 0);
@@ -79,7 +79,7 @@ export interface ConfigurationFaults {
   readonly lines: readonly number[];
 }
 
-/** Reads a configuration without using it. Undefined if it is valid. */
+/** Validates a configuration without loading it. Undefined if it is valid. */
 export async function check(
   program: string,
   directory: string,
@@ -87,7 +87,8 @@ export async function check(
 ): Promise<ConfigurationFaults | undefined> {
   const { code, said } = await run(program, directory, ['-c', '-f', name]);
   if (code === 0) return undefined;
-  // Only the first place in an alert counts: the rest may quote a user. The line at which it gives up has no fault.
+  // Only the first location in an alert counts, since the rest may quote user input. The line at which HAProxy gives up
+  // is not faulty itself.
   const place = new RegExp(String.raw`^\[ALERT\].*?${name.replace('.', '[.]')}:(\d+)(.*)`, 'gm');
   const alerts = [...said.matchAll(place)].filter(
     ([, , rest]) => !/^\W*too many fatal/.test(rest!),
@@ -114,13 +115,13 @@ export async function start(
   return failed(new SkeinError('unavailable', `the proxy does not start: ${why}`));
 }
 
-/** The first complaint, without what stands before each. */
+/** The first alert, without its prefix. */
 function alertIn(said: string): string {
   const alerts = said.split('\n').filter((line) => line.includes('[ALERT]'));
   return (alerts[0] ?? said.trim()).replace(/^\[ALERT\]\s*\(\d+\)\s*:\s*/, '').slice(0, 500);
 }
 
-/** The program that is started goes on in the background, so only the end of the first process is awaited. */
+/** HAProxy daemonises, so only the exit of the first process is awaited. */
 function run(
   program: string,
   directory: string,

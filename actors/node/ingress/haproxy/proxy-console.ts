@@ -1,11 +1,11 @@
-// Talks to a running HAProxy by its sockets: commands in, answers out.
+// A client for HAProxy's runtime API and master CLI, over their unix sockets.
 
 import { connect } from 'node:net';
 import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import type { ProxyCommand } from '../proxy-update.ts';
 
-/** A proxy that is silent for so long is stuck. */
+/** A proxy that does not respond for this long is stuck. */
 const SILENCE_MS = 5_000;
 const PROMPT = /(?:^|\n)> $/;
 
@@ -31,7 +31,7 @@ export function command(path: string, commands: readonly ProxyCommand[]): Promis
     socket.on('data', (chunk: string) => {
       answer += chunk;
       if (!PROMPT.test(answer)) return;
-      // While it takes a text, it asks for each line with a plus.
+      // While HAProxy reads a payload, it prompts for each line with a plus.
       const words = answer
         .replace(PROMPT, '')
         .replace(/^(\+ )+/, '')
@@ -49,10 +49,12 @@ export function command(path: string, commands: readonly ProxyCommand[]): Promis
   });
 }
 
-/** Sends one command, and resolves with all that is said until the proxy hangs up; undefined when nobody listens. */
+/**
+ * Sends one command, and resolves with all output until the proxy closes the connection; undefined if nothing listens.
+ */
 export function say(path: string, text: string): Promise<string | undefined> {
   return new Promise((settle) => {
-    // It hangs up once there is nothing more to hear.
+    // HAProxy closes the connection once our side has ended.
     const socket = connect(path, () => void socket.end(`${text}\n`));
     let answer = '';
     socket.setEncoding('utf8');
@@ -63,21 +65,21 @@ export function say(path: string, text: string): Promise<string | undefined> {
   });
 }
 
-/** Calls once when whoever listens there has ended. Returns a function that stops it. */
+/** Calls back once when the process that listens on the socket has exited. Returns a function that stops watching. */
 export function watchEnd(path: string, ended: () => void): () => void {
   const socket = connect(path);
   socket.on('error', () => undefined);
   socket.on('close', ended);
-  // What it says is of no interest, and the end is seen only by those who read.
+  // The output is discarded, but must be read to see the end of the stream.
   socket.resume().unref();
   return () => void socket.off('close', ended).destroy();
 }
 
-/** The process that keeps the others, and how often it loaded its configuration. */
+/** The HAProxy master process, and how often it has reloaded. */
 export interface ProxyMaster {
   readonly pid: number;
   readonly reloads: number;
-  /** How many configurations in a row were not taken: the one before goes on. */
+  /** Consecutive failed reloads, after which the previous configuration stays in effect. */
   readonly failures: number;
 }
 

@@ -33,7 +33,7 @@ export function recordsAt(
   labels: readonly string[],
   view: NameView,
 ): readonly ClusterRecord[] | undefined {
-  // Resolvers try each name from outside below the cluster's domain first. The store need not be asked for these.
+  // Resolvers first try each external name with the cluster's search domains. These need no lookup in the store.
   if (labels.length > LABELS_LIMIT) return undefined;
   const [tree, namespace, name, ...inside] = labels.toReversed();
   if (tree === undefined) return [];
@@ -64,7 +64,7 @@ function serviceRecords(
 ): readonly ClusterRecord[] | undefined {
   const { type, clusterIP = '', clusterIPs = [clusterIP], externalName = '' } = service.spec ?? {};
   if (type === 'ExternalName') {
-    // An address is no name, so there is nothing to lead to.
+    // An IP address cannot be the target of a CNAME.
     const isName = first === undefined && !isIpAddress(externalName);
     return isName ? [{ type: 'CNAME', data: externalName }] : undefined;
   }

@@ -1,4 +1,5 @@
-// The actor that serves DNS at one address: the one that every pod is given, or the one at which other machines ask.
+// The actor that serves DNS at one address: the cluster DNS address that pods use, or the failover address that other
+// machines query.
 
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import { dnsAddressOf } from '../../../objects/routing/zone-network.ts';
@@ -17,9 +18,12 @@ export interface DnsOptions {
   readonly view: ObjectView;
   readonly network: ZoneNetwork;
   readonly sockets: DnsSockets;
-  /** Read for each question, as they change with the machine's network. */
+  /** Read for each query, as they change with the machine's network. */
   readonly resolvers: () => MachineResolvers;
-  /** Where others ask while their peer is down; undefined while this machine has no such address. Default: the cluster's. */
+  /**
+   * The failover address, which other machines query while their peer is down; undefined while this machine has none.
+   * Default: the cluster DNS address.
+   */
   readonly reliefAddress?: () => string | undefined;
 }
 
@@ -81,7 +85,7 @@ function opened(state: DnsState, outcome: Result<Open>, ctx: Context<DnsMessage>
     state.isRefused = false;
     return;
   }
-  // The address in the network of pods comes with that network.
+  // The failover address exists only once the pod network is up.
   const isEarly = state.reliefAddress !== undefined && outcome.error.code === 'unavailable';
   if (!state.isRefused && !isEarly) {
     ctx.log.warn('somebody else answers for names at this address', {

@@ -1,4 +1,4 @@
-// The actor that tells the kernel which machines answer for names while this peer is down.
+// The actor for DNS failover: tells the kernel which machines answer queries while this peer is down.
 
 import type { Actor } from '../../../../runtime/index.ts';
 import type { PacketRules } from '../nftables/ruleset.ts';
@@ -9,7 +9,7 @@ import { nameChanges } from './dns-rules.ts';
 export interface NameReliefOptions {
   /** The name of this peer's Node. */
   readonly node: string;
-  /** Of the cluster's DNS server. */
+  /** The address of the cluster's DNS server. */
   readonly address: string;
   readonly ways: PodWays;
   readonly rules: PacketRules;
@@ -31,7 +31,7 @@ export const nameReliefActor: Actor<NameReliefMessage, NameReliefState, NameReli
   },
   receive: (state) => {
     const { node, address, ways, rules } = state;
-    // Each machine begins with the next by name, so that one is not asked by all.
+    // Each machine starts with its successor by name, so that the load is spread.
     const sorted = [...ways.lasting()].sort(([a], [b]) => (a < b ? -1 : 1));
     const after = sorted.filter(([name]) => name > node);
     const others = [...after, ...sorted.filter(([name]) => name < node)].flatMap(([, ranges]) =>

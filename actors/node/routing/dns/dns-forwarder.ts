@@ -1,4 +1,4 @@
-// Passes questions for names outside of the cluster on to the machine's DNS servers.
+// Forwards DNS queries for names outside the cluster to the machine's upstream servers.
 //
 //   the first server --no answer for a moment--> the next one as well --> ... --> the first one again
 //
@@ -11,7 +11,7 @@ import type { AnswerQuestion, DnsSockets } from './dns-sockets.ts';
 import { createFairPlaces } from './fair-slots.ts';
 import { createServerHealth } from './server-health.ts';
 
-/** The most questions at once, shared among clients; further ones get an error immediately. */
+/** The limit on concurrent queries, shared among clients; further queries get an error immediately. */
 const UNDER_WAY_LIMIT = 500;
 /** The same number as other resolvers use. */
 const SERVERS_LIMIT = 3;
@@ -20,12 +20,12 @@ const TRIES_LEAST = 3;
 
 /** After this time without an answer the next server is asked, too. */
 const NEXT_MS = 400;
-/** After this time a server counts as silent. */
+/** After this time a server counts as unresponsive. */
 const PATIENCE_MS = 1_500;
-/** Clients repeat their question after 5 s, and should know by then that nobody answers. */
+/** Clients retry after 5 s, and should have been told by then that no server answers. */
 const DEADLINE_MS = 4_000;
 
-/** After these codes, the next server is asked. */
+/** After these response codes, the next server is queried. */
 const SHRUGS: ReadonlySet<number> = new Set([RCODE.failed, RCODE.unknown, RCODE.refused]);
 const isShrug = (reply: Buffer): boolean => SHRUGS.has(rcodeOf(reply));
 
@@ -44,7 +44,7 @@ interface Try {
   reply: Buffer | undefined;
 }
 
-/** The reply to give now, by what is known of all tries; undefined while others are waited for. */
+/** The reply to send now, given the state of all attempts; undefined while an attempt must still be waited for. */
 function verdictOf(tries: readonly Try[]): Buffer | undefined {
   const isWaitedFor = ({ state }: Try): boolean => state === 'planned' || state === 'asked';
   const said = tries.find(({ server, reply }, index) => {
@@ -62,7 +62,7 @@ export function createNameForwarder(options: ForwarderOptions): AnswerQuestion {
   const health = createServerHealth();
   const places = createFairPlaces(UNDER_WAY_LIMIT);
 
-  /** Calls `heard` when the server answered, failed or is silent. */
+  /** Calls `heard` when the server has answered, failed or timed out. */
   const send = (one: Try, question: Buffer, isDatagram: boolean, heard: () => void): void => {
     const { server } = one;
     one.state = 'asked';
@@ -118,7 +118,7 @@ export function createNameForwarder(options: ForwarderOptions): AnswerQuestion {
         send(one, question, isDatagram, () => {
           if (isDone) return;
           if (one.state === 'over') {
-            // It would say the same again.
+            // The same server would give the same answer again.
             const same = tries.filter(
               ({ server, state }) => server === one.server && state === 'planned',
             );

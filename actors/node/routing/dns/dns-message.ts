@@ -9,7 +9,7 @@ const HEADER_BYTES = 12;
 /** The longest question: header, name, type and class. */
 const QUESTION_LIMIT = HEADER_BYTES + 255 + 4;
 const OPT = 41;
-/** The size of the record with the client's limit, and the limit for clients without one. */
+/** The size of the EDNS OPT record, which carries the client's size limit, and the limit for clients without EDNS. */
 const OPT_BYTES = 11;
 const PLAIN_LIMIT = 512;
 /** The largest datagram that every network passes unfragmented. */
@@ -32,7 +32,7 @@ const TRUNCATED = 0x0200;
 const RECURSION_DESIRED = 0x0100;
 const RECURSION_AVAILABLE = 0x0080;
 
-/** A valid question. */
+/** A valid query. */
 export interface Asked {
   readonly id: number;
   readonly isRecursive: boolean;
@@ -52,7 +52,7 @@ export interface Outcome {
   readonly authorities: readonly Answer[];
 }
 
-/** The immediate reply to an invalid question; undefined when there must be none. */
+/** The immediate reply to an invalid query; undefined when there must be none. */
 export type Reading =
   | { readonly type: 'asked'; readonly asked: Asked }
   | { readonly type: 'refused'; readonly reply: Buffer | undefined };
@@ -136,7 +136,7 @@ export function printReply(asked: Asked, { rcode, answers, authorities }: Outcom
   return Buffer.concat([header, asked.section, ...first, ...second, ...extension]);
 }
 
-/** Most records have the name of the question, to which two bytes can refer. */
+/** Most records have the name of the question, which a two-byte compression pointer can refer to. */
 function printRecord({ name }: Asked, record: Answer): Buffer {
   if (record.name !== name) return encode({ answers: [record] }).subarray(HEADER_BYTES);
   const nameless = encode({ answers: [{ ...record, name: '.' }] }).subarray(HEADER_BYTES + 1);
@@ -177,7 +177,7 @@ export const startOfAuthority = (zone: string): Answer => ({
   },
 });
 
-/** A question from this server; the sender sets its id. */
+/** A query from this server; the sender sets its id. */
 export const printQuestion = (name: string, type: Question['type']): Buffer =>
   encode({ type: 'query', flags: RECURSION_DESIRED, questions: [{ name, type }] });
 

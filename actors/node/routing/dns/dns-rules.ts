@@ -1,4 +1,5 @@
-// The share of names in this peer's tables: questions go to this peer while it listens, and else to another machine's.
+// The nftables rules for DNS failover: queries go to this peer while it listens, and otherwise to another machine's
+// peer.
 //
 //   pod -> 10.96.0.10:53 --a socket is there--> this peer
 //                        '--none-------------> the tunnel address of another machine, whose peer answers there too
@@ -8,12 +9,12 @@
 
 import type { Family, PacketChange, PacketPart } from '../nftables/ruleset.ts';
 
-/** Questions are spread over so many places; with fewer machines, each has several. */
+/** Queries are spread over this many slots; with fewer machines, each machine has several. */
 const PLACES = 8;
 
 /**
- * Only the first packet of a flow is led anywhere, and a question from a port that has asked lately belongs to the old flow.
- * So questions that find no socket have their flows in a zone of their own, and those of both kinds never meet.
+ * NAT applies only to the first packet of a flow, and a query from a recently used port belongs to the old flow. So
+ * queries that find no socket are tracked in their own conntrack zone, and the two kinds of flow never mix.
  */
 const UNHEARD_ZONE = 53;
 
@@ -26,7 +27,7 @@ export const namePackets: PacketPart = {
     [`map ${OTHERS_MAP}`]: `typeof numgen random mod ${PLACES} : ${family} daddr;`,
   }),
   chains: (family) => ({
-    // A socket for all addresses belongs to another program.
+    // A wildcard socket belongs to another program.
     'unheard-names': ['socket wildcard 0 return', `ct original zone set ${UNHEARD_ZONE}`],
     names: [
       'socket wildcard 0 accept',
@@ -39,7 +40,9 @@ export const namePackets: PacketPart = {
   }),
 };
 
-/** `others` are the tunnel addresses of machines that are reached without this peer, the preferred ones first. */
+/**
+ * `others` are the tunnel addresses of machines that stay reachable while this peer is down, in order of preference.
+ */
 export function nameChanges(
   family: Family,
   address: string,

@@ -21,7 +21,7 @@ import type { Asked, Outcome } from './dns-message.ts';
 import type { AnswerQuestion } from './dns-sockets.ts';
 import { addressAsked, isWithin, namesOf } from './reverse-names.ts';
 
-/** The longest chain of aliases. */
+/** The longest CNAME chain. */
 const ALIASES_LIMIT = 8;
 
 export interface NameServerParts {

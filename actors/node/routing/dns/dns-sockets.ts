@@ -2,7 +2,7 @@
 
 import type { Result } from '../../../../runtime/index.ts';
 
-/** `client` is the address of who asks. Undefined for no answer. Never rejects. */
+/** `client` is the source address of the query. Resolves to undefined for no answer. Never rejects. */
 export type AnswerQuestion = (
   question: Buffer,
   isDatagram: boolean,

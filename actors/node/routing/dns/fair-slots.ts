@@ -1,10 +1,10 @@
-// Shares a number of places among clients, so that none can take them all. Pure.
+// Shares a fixed number of slots fairly among clients, so that no client can take them all. Pure.
 //
 // A client may have as many places as are free: one alone gets half of them, two get a third each. So there is always
 // room for the next one.
 
 export interface FairPlaces {
-  /** Returns how to give the place back; undefined when this client can have no further one now. */
+  /** Returns a function that releases the slot; undefined if this client may not have another slot now. */
   readonly take: (client: string) => (() => void) | undefined;
 }
 

@@ -11,7 +11,7 @@ import type { AnswerQuestion, DnsSockets } from './dns-sockets.ts';
 import { createFairPlaces } from './fair-slots.ts';
 
 const PORT = 53;
-/** Limits for streams: the longest question, the questions at once, the streams that clients share, and how long one may be idle. */
+/** Limits for TCP: query size, concurrent queries, connections shared among all clients, and idle time. */
 const QUESTION_LIMIT = 4_096;
 const PENDING_LIMIT = 16;
 const STREAMS_LIMIT = 256;
@@ -109,8 +109,8 @@ function openStreams(
 }
 
 /**
- * Answers each question as soon as it can, so that none waits for the one before it. Ends with the stream, or when a
- * question is too long.
+ * Answers queries out of order, so that none waits for the previous one. Ends when the connection does, or when a query
+ * is too long.
  */
 async function serve(socket: Socket, answer: AnswerQuestion): Promise<void> {
   const pending = new Set<Promise<void>>();
@@ -124,7 +124,7 @@ async function serve(socket: Socket, answer: AnswerQuestion): Promise<void> {
     held = Buffer.concat([held, chunk as Buffer]);
     for (let next = firstOf(held); next !== undefined; next = firstOf(held)) {
       held = held.subarray(2 + next.length);
-      // A client that is gone has lost its stream, which ends the loop.
+      // If the client is gone, its connection is closed, which ends the loop.
       const one = answerOne(next).catch(() => undefined);
       pending.add(one);
       void one.then(() => pending.delete(one));
@@ -154,7 +154,7 @@ function firstOf(held: Buffer): Buffer | undefined {
 
 type IsReply = (reply: Buffer) => boolean;
 
-/** Uses a new socket for each question, so that its port is as hard to guess as the id. */
+/** Uses a new socket for each query, so that the source port is as hard to guess as the id. */
 function exchangeDatagrams(
   server: string,
   port: number,

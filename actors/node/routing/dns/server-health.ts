@@ -1,19 +1,19 @@
-// Remembers which of the machine's DNS servers are silent, so that nobody waits for them. Pure.
+// Tracks which upstream DNS servers are unresponsive, so that queries do not wait for them. Pure.
 
-/** How often a question goes to a silent server as well, to hear whether it is back. */
+/** How often a query is also sent to an unresponsive server, to detect its recovery. */
 const RETRY_MS = 5_000;
 
 export interface ServerHealth {
   /** Servers that answer come first, each group in its own order. */
   readonly sorted: (servers: readonly string[]) => readonly string[];
   readonly isSilent: (server: string) => boolean;
-  /** The silent server that should be asked again now. */
+  /** The unresponsive server that is due for a retry. */
   readonly due: (servers: readonly string[], nowMs: number) => string | undefined;
   readonly note: (server: string, isSilent: boolean, nowMs: number) => void;
 }
 
 export function createServerHealth(): ServerHealth {
-  /** When each silent server is asked again. */
+  /** When each unresponsive server is retried. */
   const silent = new Map<string, number>();
   return {
     sorted: (servers) => {

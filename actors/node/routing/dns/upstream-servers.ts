@@ -1,17 +1,18 @@
-// Chooses the DNS servers to ask for names outside of the cluster, from what the machine's files say. Pure.
+// Chooses the upstream DNS servers for names outside the cluster, from the machine's resolver configuration. Pure.
 
 /** The servers that the machine's programs use, and those that a resolver on this machine itself uses. */
 export interface MachineResolvers {
   readonly used: readonly string[];
-  /** Of systemd-resolved; empty where there is none. */
+  /** The upstream servers of systemd-resolved; empty on machines without it. */
   readonly behind: readonly string[];
 }
 
 const isOnLoopback = (server: string): boolean => server.startsWith('127.') || server === '::1';
 
 /**
- * A resolver on loopback is asked first, since it may know names of a VPN. The servers behind it help when it is down. If
- * it asks the cluster's own server, a question would go in circles, so only those behind it are asked.
+ * A resolver on loopback is queried first, since it may know the names of a VPN. Its upstream servers are the fallback
+ * when it is down. If it forwards to the cluster's own server, queries would loop, so only its upstream servers are
+ * used.
  */
 export function upstreamServers(
   { used, behind }: MachineResolvers,

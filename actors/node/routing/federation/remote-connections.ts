@@ -1,4 +1,4 @@
-// Leads connections from other zones to pods of this one, and never on to a third.
+// Routes connections from other zones to pods of this zone, and never on to a third zone.
 
 import type { Duplex } from 'node:stream';
 import type { StoreView } from '../../../../consensus/index.ts';
@@ -29,10 +29,10 @@ export interface GuestOptions {
   readonly random: Random;
 }
 
-/** Its pods are not known here, so a client of another zone is somebody outside, whatever its address. */
+/** The pods of another zone are unknown here, so its clients count as external, whatever their address. */
 const NO_NODE = '';
 
-/** Undefined where the Service is not shared with the zone that asks, or no pod can be reached. */
+/** Undefined if the Service is not shared with the requesting zone, or no pod can be reached. */
 export function leadGuests(options: GuestOptions): Entrances['service'] {
   const { records, view, streams, judge, clock, random } = options;
   const outlook: Outlook = {

@@ -10,14 +10,14 @@ import { passTo } from '../../../objects/federation/cross-zone-connection.ts';
 import { countsOf } from '../../../objects/federation/zone-records.ts';
 import type { Route } from '../route-table.ts';
 
-/** How long a zone has to lead to a pod. */
+/** How long a remote zone has to connect to a pod. */
 const PASSAGE_DEADLINE_MS = 1_500;
-/** For how many ports of Services with session affinity it is remembered which zone answers. */
+/** For how many Service ports with session affinity the chosen zone is remembered. */
 const STAYS_LIMIT = 10_000;
 
 type Sought = Pick<Route, 'key' | 'namespace' | 'service' | 'port' | 'isSticky'>;
 
-/** A zone that is heard, and how many ready pods of the Service it has told of. */
+/** A reachable zone, and how many ready pods of the Service it has reported. */
 export interface ServingZone {
   readonly name: string;
   readonly pods: number;
@@ -29,7 +29,7 @@ export interface Elsewhere {
   readonly zones: (route: Sought) => readonly ServingZone[];
   /** Whether other zones take part in the namespace, and so may have pods for its Services. */
   readonly isShared: (namespace: string) => boolean;
-  /** Reports that other namespaces may be shared now. Returns a function that stops it. */
+  /** Calls back when the set of shared namespaces may have changed. Returns a function that unsubscribes. */
   readonly onShared: (changed: () => void) => () => void;
   readonly connect: (zone: string, route: Sought, client: string) => Promise<Result<Duplex>>;
 }

@@ -9,7 +9,7 @@ import {
 } from '../../../values/cidr.ts';
 import type { UsedNetwork } from '../../../objects/routing/range-choice.ts';
 
-/** The link of routes that lead nowhere, such as our own for pods that do not exist. */
+/** The interface of routes that have none, such as Skein's own for pods that do not exist. */
 const NOWHERE = '*';
 
 /** Networks and gateways in `route`, without the default route. */
@@ -26,7 +26,7 @@ export const networksIn = (routes: string): readonly UsedNetwork[] =>
     ];
   });
 
-/** The same of `ipv6_route`. What leads to `lo` is this machine's own. */
+/** The same for `ipv6_route`. Routes to `lo` are this machine's own addresses. */
 export const networks6In = (routes: string): readonly UsedNetwork[] =>
   routes.split('\n').flatMap((line) => {
     const [destination, bits, , , gateway, , , , , at] = line.trim().split(/\s+/);
@@ -41,7 +41,7 @@ export const networks6In = (routes: string): readonly UsedNetwork[] =>
     ];
   });
 
-/** Whom this machine has a connection to, by `tcp`. */
+/** The remote addresses of this machine's established connections, from `tcp`. */
 export const connectedIn = (connections: string): readonly UsedNetwork[] =>
   linesOf(connections).flatMap(([, , remote = '', state]) =>
     state === ESTABLISHED
@@ -51,7 +51,7 @@ export const connectedIn = (connections: string): readonly UsedNetwork[] =>
 
 const ESTABLISHED = '01';
 
-/** The ranges that are local to this machine as a whole, by `fib_trie`. What is in them is not somewhere else. */
+/** The ranges that are entirely local to this machine, from `fib_trie`. Addresses in them are not remote. */
 export function localRangesIn(trie: string): readonly string[] {
   const found = new Set<string>();
   let address = '';
@@ -63,7 +63,7 @@ export function localRangesIn(trie: string): readonly string[] {
   return [...found];
 }
 
-/** Those that are somewhere else. */
+/** The networks outside the local ranges. */
 export const beyond = (
   local: readonly string[],
   used: readonly UsedNetwork[],
@@ -74,7 +74,7 @@ export const beyond = (
   );
 };
 
-/** The words of all lines but the first, which has titles. */
+/** The fields of all lines but the header. */
 const linesOf = (table: string): readonly (readonly string[])[] =>
   table
     .split('\n')

@@ -1,4 +1,4 @@
-// Takes addresses of the LAN with iproute2, and has the kernel tell the neighbours: an adapter.
+// Adapter: claims load balancer addresses on the LAN with iproute2, and has the kernel announce them by ARP or NDP.
 
 import { execFile } from 'node:child_process';
 import { createSocket } from 'node:dgram';
@@ -11,12 +11,13 @@ import { linkFor, neighbourIn } from './lan-links.ts';
 
 const PROGRAM_MS = 5_000;
 const SAID_LIMIT = 200;
-/** Whoever has this port throws away what arrives. */
+/** The discard protocol: a listener on this port drops what arrives. */
 const DISCARD_PORT = 9;
 
 /**
- * Adds an address of IPv6, and has the kernel tell all neighbours of it. That belongs to its search for others with the
- * address, which takes seconds and would find the machine that had it last, so the search is left out this once.
+ * Adds an IPv6 address and has the kernel send an unsolicited neighbour advertisement. The kernel sends that as part of
+ * duplicate address detection, which takes seconds and would find the previous holder, so the detection itself is
+ * skipped this once.
  */
 const ADD_AND_TELL = `
 cd "/proc/sys/net/ipv6/conf/$1" && echo 1 > ndisc_notify && was=$(cat accept_dad) && echo 0 > accept_dad || exit 1
@@ -30,16 +31,16 @@ echo "$was" > accept_dad
 exit $outcome`;
 
 export interface LanAddressAnnouncer extends AddressAnnouncer {
-  /** Whether this peer took it for a load balancer. It can go at any time. */
+  /** Whether this peer claimed the address for a load balancer. Such an address can be removed at any time. */
   readonly isLent: (address: string) => boolean;
 }
 
 export const createLanAddressAnnouncer = (random: Random): LanAddressAnnouncer => {
   const lent = new Set<string>();
   const find = (address: string) => linkFor(address, networkInterfaces());
-  /** For how many seconds an address of IPv6 was taken last. */
+  /** The lifetime in seconds with which each IPv6 address was last added. */
   const lifetimes = new Map<string, number>();
-  /** One after the other, since they change a setting of the link for a moment. */
+  /** Serialised, since each call briefly changes a sysctl of the link. */
   let last: Promise<unknown> = Promise.resolve();
 
   const run = (program: string, words: readonly string[]): Promise<Result<void>> =>
@@ -77,8 +78,8 @@ export const createLanAddressAnnouncer = (random: Random): LanAddressAnnouncer =
   };
 
   /**
-   * The kernel asks for a neighbour that it does not know in the name of the sending address, and all who hear that
-   * learn where this address is. For IPv6 it tells when the address is added.
+   * For an unknown neighbour the kernel sends an ARP request from the sending address, and all receivers learn where
+   * that address is. An IPv6 address is announced when it is added.
    */
   const announce = (address: string): void => {
     const found = find(address);

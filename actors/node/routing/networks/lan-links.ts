@@ -1,4 +1,4 @@
-// Which link of a machine leads to the neighbours of an address. Pure.
+// Finds the network interface whose LAN contains an address. Pure.
 
 import type { NetworkInterfaceInfo } from 'node:os';
 import type { Random } from '../../../../runtime/index.ts';
@@ -23,7 +23,7 @@ export function linkFor(address: string, interfaces: Interfaces): LanLink | unde
       ({ internal, cidr }) =>
         !internal &&
         cidr !== null &&
-        // An address that was taken itself says nothing of the network.
+        // A claimed single address says nothing about the network.
         !cidr.endsWith(`/${bits}`) &&
         contains(cidr, `${address}/${bits}`),
     );

@@ -1,4 +1,4 @@
-// What this machine uses of the address space: its networks, and whom it talks to. An adapter over /proc/net and iptables.
+// Adapter over /proc/net and iptables: the networks that this machine uses and the addresses that it is connected to.
 
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -10,10 +10,10 @@ import { beyond, connectedIn, localRangesIn, networks6In, networksIn } from './k
 
 const PROGRAM_MS = 5_000;
 
-/** Elsewhere than on Linux, only the machine's own addresses are known. */
+/** On systems other than Linux, only the machine's own addresses are known. */
 export async function networksInUse(): Promise<readonly UsedNetwork[]> {
   const routes = networksIn(table('route'));
-  // Whoever is reached by a link of pods is one, and no server of somebody else.
+  // An address routed over a pod link is a pod, not a third-party server.
   const pods = routes.filter(({ at }) => isPodLink(at)).map(({ network }) => network);
   const inside = [...localRangesIn(table('fib_trie')), ...pods];
   const connected = beyond(inside, connectedIn(table('tcp')));

@@ -1,4 +1,4 @@
-// Which clients the kernel remembers, so that a table that is written anew still has them. Pure.
+// Reads the kernel's session affinity entries, so that they survive a full rewrite of the table. Pure.
 
 /** Sets that the kernel fills itself. */
 export const isFilledByKernel = (holds: string): boolean => holds.includes('dynamic');

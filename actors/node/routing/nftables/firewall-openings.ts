@@ -1,4 +1,5 @@
-// Commands that let packets of pods and Services through where iptables refuses by default, by a policy or a last rule. Pure.
+// iptables commands that allow pod and Service traffic where the host firewall denies by default, by chain policy or a
+// final rule. Pure.
 //
 // An `accept` in a table of our own does not help against a refusal in another. So these rules are in the chains of the
 // firewall, at their end but before a last rule that refuses everything: what people refuse there by rules of their own stays refused.
@@ -7,17 +8,17 @@ import type { ZoneNetwork } from '../../../objects/routing/zone-network.ts';
 import { portsOf } from '../pod-network/overlay-links.ts';
 import { familyOf } from '../services/frontends.ts';
 
-/** By this others see whose rules these are, and `doctor` that they are there. */
+/** The comment marks these rules as Skein's, and lets `doctor` check that they exist. */
 const OURS = '-m comment --comment skein -j ACCEPT';
 
 export type FirewallSettings = Pick<ZoneNetwork, 'services' | 'pods' | 'podPort'>;
 
 const PROGRAMS = { ip: 'iptables', ip6: 'ip6tables' } as const;
 
-/** For other programs that change the rules, this many seconds. One that hangs must not keep ours waiting for ever. */
+/** Seconds to wait for the iptables lock. A program that hangs while holding it must not block ours forever. */
 const WAIT = '-w 5';
 
-/** May be repeated often: where all is well, it only reads. Prints the name of each chain to which it adds a rule. */
+/** Idempotent, and only reads if nothing is missing. Prints the name of each chain to which it adds a rule. */
 export const openFirewall = (network: FirewallSettings): string =>
   (['ip', 'ip6'] as const)
     .filter((family) => network.pods.some((range) => familyOf(range) === family))
@@ -34,7 +35,7 @@ export const openFirewall = (network: FirewallSettings): string =>
     })
     .join('; ');
 
-/** What is not among the printed rules may be there in other words. */
+/** A rule that is not in the listing may still exist, printed differently. */
 function addRule(program: string, chain: string, rule: string): string {
   const call = `${program} ${WAIT}`;
   // The first line is the policy. Without a catch-all rule, the number of lines is the position after the last rule.
@@ -45,7 +46,7 @@ function addRule(program: string, chain: string, rule: string): string {
   );
 }
 
-/** Takes all of these rules away, also those of earlier ranges. */
+/** Removes all of these rules, including those for earlier ranges. */
 export const LEAVE_FIREWALL = Object.values(PROGRAMS)
   .map((program) => {
     const call = `${program} ${WAIT}`;
@@ -65,13 +66,13 @@ function allowed(
     FORWARD: [led, ...ranges.flatMap((range) => [`-s ${range}`, `-d ${range}`])],
     INPUT: [
       led,
-      // Fronts and names.
+      // Userspace proxy listeners and DNS.
       ...services.filter(isOfFamily).map((range) => `-d ${range}`),
-      // Packets between machines. Whom the peer trusts there is decided by its own rules.
+      // Overlay traffic between machines. The peer's own rules decide which senders it trusts.
       `-p udp -m udp --dport ${wire}:${probes}`,
-      // Others ask whether this machine lives while its peer is away.
+      // Other machines probe whether this one is up while its peer is down.
       ...ranges.map((range) => `-s ${range} -p tcp -m tcp --dport ${probes}`),
-      // Questions from machines whose peer is away.
+      // DNS queries from machines whose peer is down.
       ...ranges.flatMap((range) =>
         ['udp', 'tcp'].map((protocol) => `-s ${range} -p ${protocol} -m ${protocol} --dport 53`),
       ),

@@ -1,18 +1,18 @@
-// Finds the moment for the first write: until all parts of routing know what there is, the rules of the peer's last life
+// Delays the first write to nftables: until every part of routing has synced, the rules left by the peer's previous run
 // are better than its own.
 
 import { wait } from '../../../../runtime/index.ts';
 import type { Clock, Logger } from '../../../../runtime/index.ts';
 
-/** For parts that build on each other, and for what comes at once. */
+/** Allows for parts that depend on each other, and for changes that follow immediately. */
 const SETTLE_MS = 300;
-/** A part that cannot tell must not keep changes from the kernel for ever. */
+/** A part that never syncs must not block changes to the kernel forever. */
 const WAIT_LIMIT_MS = 10_000;
 
 export interface FirstWrite {
-  /** For a part that has to find out what there is. It calls what this returns when it knows. */
+  /** Registers a part that has to sync first. The part calls the returned function when it has synced. */
   readonly expect: (part: string) => () => void;
-  /** Resolves when it is time to write. `hasRules` asks whether the kernel has rules of an earlier life. */
+  /** Resolves when it is time to write. `hasRules` asks whether the kernel has rules from a previous run. */
   readonly due: (hasRules: () => Promise<boolean>) => Promise<void>;
 }
 

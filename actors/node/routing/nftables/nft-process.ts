@@ -1,4 +1,4 @@
-// Adapter: one kept `nft -i`. Starting a program from a large process takes long, and stops its event loop meanwhile.
+// Adapter: one long-lived `nft -i` process. Spawning from a large process is slow and blocks its event loop.
 
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
@@ -15,18 +15,18 @@ const LINE_LIMIT = 4_000;
 const ANSWER_LIMIT_MS = 60_000;
 const SAID_LIMIT = 300;
 const FILES = 'skein-packets-';
-/** The program keeps all that it is told, as it would for a person. So it is replaced after so many commands. */
+/** `nft -i` keeps every command in its interactive history, so it is replaced after this many commands. */
 const COMMANDS_LIMIT = 1_000;
 
 interface Running {
   readonly child: ChildProcess;
-  /** What it has said since the last question. */
+  /** Its output since the last command. */
   said: string;
   heard: () => void;
   commands: number;
 }
 
-/** `words` start the program, such as `['nft', '-i']`. */
+/** `words` is the command line, such as `['nft', '-i']`. */
 export function createNftPacketProgram(words: readonly [string, ...string[]]): PacketProgram {
   let running: Running | undefined;
   let directory: string | undefined;
@@ -35,7 +35,7 @@ export function createNftPacketProgram(words: readonly [string, ...string[]]): P
 
   const start = (): Running => {
     const [program, ...args] = words;
-    // It would write a history of its commands there.
+    // nft would write its command history to the home directory.
     const env = { ...process.env, HOME: '/dev/null' };
     const child = spawn(program, args, { stdio: ['pipe', 'ignore', 'pipe'], env });
     const started: Running = { child, said: '', heard: () => undefined, commands: 0 };
@@ -46,7 +46,7 @@ export function createNftPacketProgram(words: readonly [string, ...string[]]): P
     };
     child.on('error', ({ message }) => ended(message));
     child.on('close', () => ended(`${words.join(' ')} has ended`));
-    // It has ended, which is told above.
+    // The process has exited, which is handled above.
     child.stdin.on('error', () => undefined);
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
       started.said += text;
@@ -63,7 +63,7 @@ export function createNftPacketProgram(words: readonly [string, ...string[]]): P
     if (directory !== undefined) rmSync(directory, { recursive: true, force: true });
     directory = undefined;
   };
-  /** In a new directory each time, since machines remove old ones. */
+  /** Uses a new directory each time, since machines clean up old temporary directories. */
   const inFile = (commands: string): string => {
     directory = mkdtempSync(join(tmpdir(), `${FILES}${process.pid}-`));
     const path = join(directory, 'commands');
@@ -79,7 +79,8 @@ export function createNftPacketProgram(words: readonly [string, ...string[]]): P
       asked.commands++;
       const isShort = commands.length <= LINE_LIMIT && !commands.includes('\n');
       const line = isShort ? commands : inFile(commands);
-      // Success is silent. So each command is followed by a word that is none, and its error is the answer.
+      // nft prints nothing on success. So each command is followed by an invalid token, whose error marks the end of
+      // the output.
       const mark = `end-${count++}`;
       const answer = new RegExp(`[^\\n]*\\n${mark}\\n[^\\n]*\\n`);
       asked.said = '';
@@ -102,11 +103,11 @@ export function createNftPacketProgram(words: readonly [string, ...string[]]): P
       };
       asked.child.stdin!.write(`${line}\n${mark}\n`);
     });
-  /** Its answers have no names, so it gets one command at a time. */
+  /** Responses carry no ids, so commands are sent one at a time. */
   let last: Promise<unknown> = Promise.resolve();
   return {
     write: (commands) => {
-      // A machine without memory or free files starts no program, and may do so later.
+      // Spawning fails when the machine is out of memory or file descriptors, and may succeed later.
       const written = last
         .then(() => write(commands))
         .catch((error: unknown) => {
@@ -123,7 +124,7 @@ export function createNftPacketProgram(words: readonly [string, ...string[]]): P
   };
 }
 
-/** What peers left that were killed while they wrote. The names of their directories say whose they are. */
+/** Removes the directories of peers that were killed during a write. Each directory's name identifies its owner. */
 function removeStrays(): void {
   try {
     for (const name of readdirSync(tmpdir())) {
@@ -132,7 +133,7 @@ function removeStrays(): void {
       rmSync(join(tmpdir(), name), { recursive: true, force: true });
     }
   } catch {
-    // Whoever needs a file there is told.
+    // The error surfaces when a file is needed there.
   }
 }
 

@@ -1,4 +1,4 @@
-// Adapter: what this machine has for packet rules, tried before they are relied on.
+// Adapter: tests this machine's nftables support before the peer relies on it.
 
 import { execFile } from 'node:child_process';
 import { createSocket } from 'node:dgram';
@@ -11,7 +11,7 @@ import { createNftPacketProgram } from './nft-process.ts';
 import type { OpenMachinePackets } from './open-nftables.ts';
 import type { Choosing } from './ruleset.ts';
 
-/** Whoever has this UDP port has the rules of the machine, whatever its zone. */
+/** This UDP port is a lock: the peer that binds it owns the machine's rules, whatever its zone. */
 const HOLDER = { address: '127.0.0.1', port: 7479 } as const;
 const CHECK_LIMIT_MS = 20_000;
 const SAID_LIMIT = 300;
@@ -30,7 +30,7 @@ export const openMachinePackets: OpenMachinePackets = async (choices, log) => {
   });
 };
 
-/** What is wrong with the best choice is told when no other does either. */
+/** If no mode works, reports the error of the preferred one. */
 async function firstTaken(choices: ReadonlyMap<Choosing, string>): Promise<Result<Choosing>> {
   let first: Result<never> | undefined;
   for (const [choosing, tables] of choices) {
@@ -41,7 +41,7 @@ async function firstTaken(choices: ReadonlyMap<Choosing, string>): Promise<Resul
   return first ?? failed(new SkeinError('unavailable', 'there are no rules to try'));
 }
 
-/** The kernel looks at the rules as well, and forgets them. */
+/** A dry run: the kernel validates the rules too, then discards them. */
 const check = (tables: string): Promise<Result<void>> =>
   new Promise((resolve) => {
     const refuse = (why: string): void => resolve(failed(new SkeinError('unavailable', why)));

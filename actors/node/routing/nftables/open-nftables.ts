@@ -1,4 +1,4 @@
-// Finds out whether this machine takes packet rules, and starts to keep them there.
+// Checks whether this machine supports Skein's nftables rules, and starts the writer that maintains them.
 
 import type { ZoneNetwork } from '../../../objects/routing/zone-network.ts';
 import { createSingleFlight } from '../../../../runtime/index.ts';
@@ -13,19 +13,19 @@ import { createPacketTable } from './table-state.ts';
 import { createPacketWriter } from './ruleset-writer.ts';
 import type { PacketWriter } from './ruleset-writer.ts';
 
-/** The machine's side of packet rules. */
+/** The machine's nftables adapter. */
 export interface MachinePackets {
   readonly program: PacketProgram;
   readonly shell: MachineShell;
-  /** The first choice that the machine takes. */
+  /** The first endpoint selection mode that the machine supports. */
   readonly choosing: Choosing;
-  /** Whether the kernel does not see what goes from port to port of a bridge. */
+  /** Whether traffic between the ports of a bridge bypasses netfilter. */
   readonly hasShortWays: boolean;
-  /** Lets another peer of this machine have the rules. */
+  /** Releases the lock, so that another peer on this machine can own the rules. */
   readonly release: () => void;
 }
 
-/** Tries the tables of each choice, the best first, but does not load them. Errors say what to do. */
+/** Dry-runs the tables of each selection mode, best first, without loading them. Errors say what to do. */
 export type OpenMachinePackets = (
   choices: ReadonlyMap<Choosing, string>,
   log: Logger,
@@ -39,8 +39,8 @@ export interface OpenedPackets extends Pick<MachinePackets, 'shell' | 'hasShortW
 }
 
 /**
- * Undefined where Services go through this process instead, which is logged with the reason. `settings` are read anew
- * each time, since users may change them.
+ * Undefined if Services go through the userspace proxy instead, which is logged with the reason. `settings` are read
+ * again each time, since users may change them.
  */
 export async function openPackets(
   open: OpenMachinePackets,
@@ -74,7 +74,7 @@ export async function openPackets(
       );
     }
   };
-  // Docker closes a machine when it starts, which may be at any time.
+  // Docker makes the firewall deny by default when it starts, which may be at any time.
   const once = createSingleFlight<void>();
   const onLook = (): void => void once('firewall', keepOpen);
   const rules = createPacketWriter({

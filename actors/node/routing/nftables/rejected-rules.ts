@@ -1,20 +1,20 @@
-// Finds what the kernel refuses of a table, by filling another one that no packet meets: all at once, then each half.
+// Finds the rules that the kernel rejects, by bisection in a trial table that no packet traverses.
 
 import type { PacketProgram } from './nft-port.ts';
 import { elementCommands, ownerOf, printElement, printTable } from './table-content.ts';
 import type { NamedSet } from './table-content.ts';
 
 export interface Refused {
-  /** A chain, or whoever has elements: `chain only-tcp-1`, `default/web:80`. */
+  /** A chain, or the owner of elements: `chain only-tcp-1`, `default/web:80`. */
   readonly name: string;
   readonly why: string;
 }
 
 /** A table to be filled step by step. */
 export interface TrialTable {
-  /** Replaces an earlier trial by one with all sets and chains, but nothing in them that may be refused. */
+  /** Replaces any earlier trial table with one that has all sets and chains, but no content that could be rejected. */
   readonly begin: string;
-  /** What can be left out by itself. The rules of chains come before the elements that lead there. */
+  /** The units that can be left out individually. Chains come before the elements that jump to them. */
   readonly names: readonly string[];
   readonly fill: (names: readonly string[]) => string;
   readonly end: string;
@@ -22,7 +22,7 @@ export interface TrialTable {
 
 export const chainNamed = (name: string): string => `chain ${name}`;
 
-/** `fixed` are the chains that were tried before, without those at hooks: so no packet comes here. */
+/** `fixed` are the chains that were validated earlier, without the base chains, so no packet enters this table. */
 export function trialTable(
   at: string,
   sets: ReadonlyMap<string, NamedSet>,
@@ -62,7 +62,7 @@ export function trialTable(
   };
 }
 
-/** None when nothing can be tried now, so that a program without memory condemns nobody. */
+/** Empty if no trial can run now, so that valid rules are not blamed when nft is out of memory. */
 export async function findRefused(
   program: Pick<PacketProgram, 'write'>,
   { begin, names: all, fill, end }: TrialTable,

@@ -1,4 +1,4 @@
-// The parts of routing that have a share in this peer's tables, in the order in which a packet meets them.
+// The sections of this peer's nftables tables, one per part of routing, in the order in which a packet traverses them.
 
 import { namePackets } from '../dns/dns-rules.ts';
 import { podPackets } from '../pod-network/pod-network-rules.ts';

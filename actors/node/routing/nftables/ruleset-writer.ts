@@ -1,4 +1,4 @@
-// Keeps the kernel's rules as the parts of routing want them: changes only, and everything anew when that fails.
+// Syncs the desired rules to nftables: writes incremental changes, and rewrites the whole table when that fails.
 
 import { ok } from '../../../../runtime/index.ts';
 import type { Clock, Logger, Result, Timer } from '../../../../runtime/index.ts';
@@ -8,12 +8,12 @@ import type { Choosing, Family, PacketPart, PacketRules } from './ruleset.ts';
 import { createPacketTable } from './table-state.ts';
 import { findRefused } from './rejected-rules.ts';
 
-/** How often the table is looked for, since other programs may remove all rules of a machine. */
+/** How often to check that the table exists, since other programs may flush the machine's whole ruleset. */
 const LOOK_MS = 5_000;
 /** The content of the tables is compared at most this often, and listing them takes at most this share of the time. */
 const COMPARE_INTERVAL_MS = 30_000;
 const COMPARE_TIME_SHARE = 0.005;
-/** Of what is left out at once, so many are told in the log. */
+/** How many rejected rules are logged at a time. */
 const TOLD_LIMIT = 10;
 
 export interface PacketWriter extends PacketRules {
@@ -30,9 +30,9 @@ export interface PacketWriterOptions {
   readonly clock: Clock;
   readonly log: Logger;
   readonly choosing?: Choosing;
-  /** What a command of a shell prints. Without it, the kernel forgets clients when a table is written anew. */
+  /** Returns the output of a shell command. Without it, session affinity is lost when a table is rewritten. */
   readonly ask?: (command: string) => Promise<string>;
-  /** Called with each look at the table, for whoever has to look at other rules. */
+  /** Called at each check of the table, for callers that must check other rules too. */
   readonly onLook?: () => void;
 }
 
@@ -63,10 +63,10 @@ export function createPacketWriter(options: PacketWriterOptions): PacketWriter {
   const areThere = async (): Promise<boolean> =>
     (await program.write(all.map(({ look }) => look).join('; '))).ok;
 
-  /** What is told before the first write is part of it. */
+  /** Changes made before the first write are included in it. */
   const begin = (): void => void (first ??= firstWrite.due(areThere).then(write));
 
-  /** One wrong element must not keep all others from the kernel. Gives whether something is left out now. */
+  /** One invalid element must not block all the others. Returns whether anything is now left out. */
   const leaveOutRefused = async (): Promise<boolean> => {
     const found = [];
     for (const table of all) {
@@ -82,7 +82,10 @@ export function createPacketWriter(options: PacketWriterOptions): PacketWriter {
     return found.length > 0;
   };
 
-  /** Only the kernel knows which client stays where. Should it refuse to learn that again, all else counts more. */
+  /**
+   * Only the kernel knows the session affinity entries. If it rejects restoring them, the rest of the table matters
+   * more.
+   */
   const writeWhole = async (): Promise<Result<void>> => {
     const said = await Promise.all(
       all.map(async (table) => {
@@ -90,14 +93,14 @@ export function createPacketWriter(options: PacketWriterOptions): PacketWriter {
         return command === undefined || ask === undefined ? '' : ask(command);
       }),
     );
-    // A program that has ended would start once more.
+    // A write after closing would start nft again.
     if (isClosed) return ok(undefined);
     const written = await program.write(all.map((table, i) => table.whole(said[i])).join(''));
     if (written.ok || said.every((text) => text === '')) return written;
     return program.write(all.map((table) => table.whole()).join(''));
   };
 
-  /** Writes until nothing is left, then tells all who wait. */
+  /** Writes until no changes are left, then notifies all waiters. */
   const write = async (): Promise<void> => {
     if (isWriting || isClosed) return;
     isWriting = true;
@@ -155,7 +158,7 @@ export function createPacketWriter(options: PacketWriterOptions): PacketWriter {
     await write();
   };
 
-  /** Sees whether the table is still there, removes what nothing leads to, and tries again what failed. */
+  /** Checks that the table still exists, removes unreferenced chains and sets, and retries what failed. */
   const look = async (): Promise<void> => {
     if (isClosed || isWriting) return;
     onLook?.();

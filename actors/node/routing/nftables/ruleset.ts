@@ -1,32 +1,32 @@
-// The port for this peer's rules in the kernel: one table for each family, to which each part of routing adds a share.
+// The port for this peer's nftables rules: one table per IP family, to which each part of routing adds a section.
 
 import type { Result } from '../../../../runtime/index.ts';
 
 export type Family = 'ip' | 'ip6';
 
-/** By what the kernel chooses among endpoints: `clients` where its program knows no numbers in the keys of maps. */
+/** How the kernel selects an endpoint: `clients` is the fallback if nft does not support numbers in map keys. */
 export type Choosing = 'numbers' | 'clients';
 
 /**
- * untracked: prerouting, before a packet has its flow; arrive, start, leave: NAT at prerouting, output, postrouting;
- * pass, machine, answer: filters at forward, input, output.
+ * untracked: prerouting, before conntrack; arrive, start, leave: NAT at prerouting, output, postrouting; pass, machine,
+ * answer: filters at forward, input, output.
  */
 export type Hook = 'untracked' | 'arrive' | 'start' | 'leave' | 'pass' | 'machine' | 'answer';
 
 /**
- * The fixed share that one part of routing has in the table: loaded with it, never changed. In the order of the list
- * in `rule-sections.ts`. Names are shared by all parts.
+ * The static section that one part of routing has in the table: loaded with the table and never changed. Sections
+ * follow the order in `rule-sections.ts`. All sections share one namespace.
  */
 export interface PacketPart {
-  /** Sets and maps by their first words: `'set members': 'type ipv4_addr;'`. */
+  /** Sets and maps, keyed by kind and name: `'set members': 'type ipv4_addr;'`. */
   readonly sets: (family: Family, choosing: Choosing) => Readonly<Record<string, string>>;
-  /** Rules of chains that others lead to. */
+  /** The rules of regular chains, which other rules jump to. */
   readonly chains: (family: Family) => Readonly<Record<string, readonly string[]>>;
-  /** Rules at a hook. Lead away with `jump`, since the rules of later parts follow. */
+  /** Rules at a hook. Use `jump` to enter other chains, since the rules of later sections follow. */
   readonly hooks: (family: Family) => Partial<Readonly<Record<Hook, readonly string[]>>>;
 }
 
-/** What changes while the peer runs. Texts are nft's: `'10.96.0.1 . tcp . 80'`, `'goto pick-3'`. */
+/** A change while the peer runs. Texts are in nft syntax: `'10.96.0.1 . tcp . 80'`, `'goto pick-3'`. */
 export type PacketChange =
   | {
       readonly type: 'element';
@@ -35,8 +35,8 @@ export type PacketChange =
       readonly key: string;
       readonly value?: string;
       /**
-       * Whose it is, such as a port of a Service. When the kernel refuses an element, all of its owner are left out
-       * until one of them changes.
+       * The element's owner, such as a Service port. If the kernel rejects an element, all elements of its owner are
+       * left out until one of them changes.
        */
       readonly of?: string;
     }
@@ -48,18 +48,18 @@ export type PacketChange =
   /** Removes the set with all its elements. */
   | { readonly type: 'no-set'; readonly name: string };
 
-/** The kernel's rules of this peer. Absent where there is no root, no Linux or no usable `nft`. */
+/** This peer's nftables rules. Absent without root, Linux or a usable `nft`. */
 export interface PacketRules {
   /**
-   * All of one call take effect together, soon. What is there already costs nothing. What a rule or a value names must
-   * be there, by this call or before.
+   * The changes of one call are applied soon, atomically. No-op changes cost nothing. Anything that a rule or value
+   * refers to must be created by this call or an earlier one.
    */
   readonly change: (family: Family, changes: readonly PacketChange[]) => void;
   /**
-   * For a part that has to find out first what there is, and calls what this returns when it knows. Until all parts do,
-   * the rules of this peer's last life stay as they are.
+   * Registers a part that has to sync first; it calls the returned function when it has. Until all parts have synced,
+   * the rules of this peer's previous run stay in place.
    */
   readonly expect: (part: string) => () => void;
-  /** Resolves when everything until now is in the kernel, or with why it is not. */
+  /** Resolves when all changes so far are in the kernel, or with the error that prevents it. */
   readonly settled: () => Promise<Result<void>>;
 }

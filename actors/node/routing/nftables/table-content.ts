@@ -1,8 +1,8 @@
-// What a table holds, in nft's words. Pure.
+// The content of an nftables table, and how to print it in nft syntax. Pure.
 
 export interface Element {
   readonly value: string;
-  /** Whose it is; undefined when it is nobody's but its own. */
+  /** The element's owner; undefined if it stands alone. */
   readonly of: string | undefined;
 }
 
@@ -13,7 +13,7 @@ export interface NamedSet {
   readonly elements: ReadonlyMap<string, Element>;
 }
 
-/** Under this name an element is left out, with all others of its owner. */
+/** The name under which a rejected element is left out, together with its owner's other elements. */
 export const ownerOf = (set: string, key: string, of: string | undefined): string =>
   of ?? `${set} ${key}`;
 

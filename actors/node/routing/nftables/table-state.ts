@@ -1,4 +1,4 @@
-// What one table holds and what the kernel has of it: gives the next transaction, or the whole table, as text. Pure.
+// The desired and the applied state of one nftables table. Prints the next transaction, or the whole table. Pure.
 
 import { assert } from '../../../../runtime/index.ts';
 import { elementsIn, isFilledByKernel, listSets } from './affinity-entries.ts';
@@ -13,15 +13,15 @@ import type { Element, NamedSet } from './table-content.ts';
 /** The name of this peer's tables, one for each family. Nothing outside them is touched. */
 export const TABLE_NAME = 'skein';
 const TRIAL_NAME = 'skein-trial';
-/** Always there, so that one can ask for the table without reading it, which takes long for a large one. */
+/** A marker set, so that the table's existence can be checked without listing it, which is slow for a large table. */
 const HERE = { name: 'here', holds: 'type inet_proto;', key: 'tcp' };
 
-/** What a chain has instead of rules that the kernel refuses. */
+/** Replaces the rules of a chain that the kernel rejects. */
 const CLOSED = ['drop'];
 
 /**
- * NAT comes before that of others, because the first rule wins: a published port of another program must not take a
- * Service's packets.
+ * Skein's NAT runs before that of other programs, because the first match wins: another program's published port must
+ * not capture a Service's packets.
  */
 const hookPlaces: Readonly<Record<Hook, string>> = {
   untracked: 'type filter hook prerouting priority -300;',
@@ -39,32 +39,32 @@ export interface PacketTable {
   readonly removal: string;
   readonly change: (changes: readonly PacketChange[]) => void;
   /**
-   * Commands that lead from what the kernel has to what is wanted; none when nothing has changed. They count as done,
-   * so what follows a failure is `whole`.
+   * The commands that turn the applied state into the desired state; none if nothing has changed. They count as
+   * applied, so a failure must be followed by `whole`.
    */
   readonly changes: () => readonly string[];
   /**
-   * Commands that remove chains and sets that nothing leads to any more. Older kernels refuse that for a moment after
-   * the last change, and then the next call has them again.
+   * Commands that remove unreferenced chains and sets. Older kernels reject that briefly after the last change, and
+   * then the next call returns them again.
    */
   readonly leftovers: () => readonly string[];
-  /** Notes that the leftovers until now are gone. */
+  /** Records that the leftovers returned so far have been removed. */
   readonly swept: () => void;
-  /** Prints what the kernel alone knows, for `whole`; undefined while there is no such thing. */
+  /** A command that prints the session affinity entries, for `whole`; undefined while there are no such sets. */
   readonly recall: () => string | undefined;
-  /** The table as a file for nft, which replaces the one that is there, if any. `recalled` is what that printed. */
+  /** The table as an nft file that replaces any existing table. `recalled` is the output of the `recall` command. */
   readonly whole: (recalled?: string) => string;
   /** Compares the kernel's table with this one. All changes must have been written. */
   readonly check: () => TableCheck;
   readonly trial: () => TrialTable;
   /**
-   * Leaves out what has one of the names of the trial, until it changes. Who comes to such a chain is refused: it may
-   * be a policy's.
+   * Leaves out the named units of the trial until they change. A chain that is left out drops all packets, since it may
+   * enforce a policy.
    */
   readonly leaveOut: (names: readonly string[]) => void;
 }
 
-/** What the kernel has where something is wanted since; null when it is not there. */
+/** The applied values of entries that have changed since the last write; null if the kernel does not have the entry. */
 type Before<V> = Map<string, V | null>;
 
 interface KeptSet extends NamedSet {
@@ -87,7 +87,7 @@ export function createPacketTable(
   const oldChains = new Set<string>();
   const oldSets = new Map<string, string>();
   const leftOut = new Set<string>();
-  /** What has changed since the trial, which says nothing of it. Undefined while there is none. */
+  /** What has changed since the trial began, and so is not covered by its result. Undefined if there is no trial. */
   let sinceTrial: Set<string> | undefined;
 
   const addSet = (kind: string, name: string, holds: string): void => {
@@ -113,7 +113,7 @@ export function createPacketTable(
     assert(set !== undefined, `there is no set ${name}`);
     return set;
   };
-  /** The kernel has nothing of what was left out, and gets all of it with the next transaction. */
+  /** The kernel has none of the entries that were left out, and gets them all in the next transaction. */
   const bringBack = (name: string): void => {
     if (!leftOut.delete(name)) return;
     for (const [at, { elements, before }] of sets) {
@@ -198,7 +198,7 @@ export function createPacketTable(
       return rules === undefined || sameRules(old, rules) ? [] : [{ name, rules }];
     });
     for (const { name } of changed) oldChains.delete(name);
-    // All chains are there before the first rule, because rules lead to other chains.
+    // All chains are created before the first rule, because rules jump to other chains.
     return [
       ...changed.flatMap(({ name }) => [`add chain ${at} ${name}`, `flush chain ${at} ${name}`]),
       ...changed.flatMap(({ name, rules }) =>

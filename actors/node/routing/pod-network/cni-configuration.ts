@@ -6,9 +6,8 @@ import { POD_MTU } from './overlay-links.ts';
 export const NETWORK_NAME = 'skein';
 
 /**
- * `ptp` leads each pod to the machine by a link of its own, so all packets pass its rules, also those between two pods.
- * `addresses` is a directory that is empty after a restart of the machine: nobody else frees the addresses of pods
- * that ran before.
+ * `ptp` gives each pod its own veth pair, so all packets pass the machine's rules, even between two local pods.
+ * `addresses` is a directory that is empty after a reboot, since nothing else frees the addresses of earlier pods.
  */
 export function engineConfiguration(ranges: readonly string[], addresses: string): string {
   const everywhere = ranges.map((range) => ({ dst: range.includes(':') ? '::/0' : '0.0.0.0/0' }));

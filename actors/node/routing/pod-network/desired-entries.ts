@@ -1,4 +1,5 @@
-// What the kernel and its rules should know of this machine's network of pods and of the other machines. Pure.
+// The desired kernel state for the pod network: links, routes and nftables elements for this machine and the others.
+// Pure.
 
 import type { ZoneNetwork } from '../../../objects/routing/zone-network.ts';
 import type { KnownWays } from './known-paths.ts';
@@ -20,7 +21,7 @@ export interface MachineKnowledge {
   readonly losses: Pick<Losses, 'gone'>;
 }
 
-/** `left` is kept from an earlier life. */
+/** `left` are entries retained from the peer's previous run. */
 export function wantedOf(
   { machine, network, known, losses }: MachineKnowledge,
   machines: readonly KnownMachine[],

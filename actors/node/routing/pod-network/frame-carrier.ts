@@ -1,4 +1,4 @@
-// Carries frames between the pods of machines that have no other way, over encrypted streams of the mesh.
+// The fallback overlay: tunnels VXLAN frames over encrypted mesh streams between machines that have no direct path.
 //
 //   pod -> kernel -> frame -> stream to the peer that its address names -> frame -> kernel -> pod
 
@@ -10,11 +10,14 @@ import type { FrameSocket, OpenFrameSocket } from './frame-socket.ts';
 import { createFrameCutter, destinationOf, isFromRange, withLength } from './mesh-frames.ts';
 
 const PROTOCOL = '/skein/pod-frames/1';
-/** What may wait for one machine. What is more is lost: senders slow down, and nothing else of the mesh waits for long. */
+/**
+ * The send queue for one machine. Excess frames are dropped, so senders slow down and other mesh traffic is not delayed
+ * for long.
+ */
 const WAITING_LIMIT_BYTES = 256 * 1024;
-/** Frames that wait while a stream opens: enough for the beginning of some connections. */
+/** Frames queued while a stream opens: enough for the handshakes of a few connections. */
 const FIRST_FRAMES_LIMIT = 64;
-/** After a stream that could not be opened. */
+/** The wait after a stream failed to open. */
 const OPEN_AGAIN_MS = 500;
 
 export interface Neighbour {
@@ -112,7 +115,7 @@ export async function openFrameCarrier(options: CarrierOptions): Promise<Result<
       if (incoming.get(from) === stream) incoming.delete(from);
     });
     const cut = createFrameCutter((frame) => {
-      // Nobody speaks for pods of another machine.
+      // Anti-spoofing: a machine may only send from its own pod ranges.
       if (isFromRange(frame, rangesOf.get(from) ?? [])) socket.deliver(frame);
       else counters.lost++;
     });

@@ -1,4 +1,4 @@
-// Finds drift: the sysctls, links, routes and neighbours of the pod network that the kernel does not have as written. Pure.
+// Finds drift: the sysctls, links, routes and neighbours of the pod network that differ from what was written. Pure.
 
 import { entryOf, LOOK_FOR_ENTRIES } from './leftover-entries.ts';
 import type { LinkEntries, LinkEntry } from './network-links.ts';

@@ -1,4 +1,4 @@
-// Remembers by which way each machine is reached, and when to look for a better one. Pure.
+// Tracks the path by which each machine is reached, and when to search for a better one. Pure.
 //
 //   over the mesh --search: a full packet came back--> direct --test: none came back--> over the mesh
 //
@@ -11,7 +11,7 @@ import type { KnownMachine } from './remote-machines.ts';
 import type { PodWay } from './route-plan.ts';
 import type { DirectLink } from './path-mtu-discovery.ts';
 
-/** The next search, when all candidates were tried in vain: twice as late each time. */
+/** The delay before the next search after all candidates have failed. It doubles each time. */
 const SEARCH_AGAIN_MS = 15_000;
 const SEARCH_AGAIN_LIMIT_MS = 600_000;
 const SEARCHES_LIMIT = 8;
@@ -20,30 +20,30 @@ const CARRIED: PodWay = { link: 'skein-mesh', mtu: POD_MTU };
 
 export interface Candidate {
   readonly link: DirectLink;
-  /** Where the machine may be on the network below. */
+  /** A possible underlay address of the machine. */
   readonly host: string;
 }
 
 /** What this machine can do. */
 export interface OwnAbilities {
-  /** Its address, if frames may leave in the clear. */
+  /** Its address, if frames may be sent unencrypted. */
   readonly lanAddress: string | undefined;
   readonly hasWire: boolean;
 }
 
 export interface KnownWays {
-  /** Replaces the machines. One that says something else of itself is searched anew. */
+  /** Replaces the machines. A machine whose advertised details have changed is searched again. */
   readonly take: (machines: readonly KnownMachine[], nowMs: number) => void;
   readonly to: (peer: PeerId) => PodWay;
-  /** Where WireGuard looks for a machine at first. */
+  /** The initial WireGuard endpoint of a machine. */
   readonly wireHost: (peer: PeerId) => string | undefined;
-  /** The searches that are due. Each counts as begun, until `found`. */
+  /** The searches that are due. Each counts as running until `found` is called. */
   readonly searches: (
     nowMs: number,
   ) => readonly { readonly machine: KnownMachine; readonly candidate: Candidate }[];
-  /** Undefined when nothing passed. */
+  /** `way` is undefined if no probe got through. */
   readonly found: (peer: PeerId, way: PodWay | undefined, nowMs: number) => void;
-  /** In how many milliseconds a search may begin; undefined for none, or when one must end before. */
+  /** Milliseconds until a search may start; undefined if none is planned, or a running one must end first. */
   readonly dueInMs: (nowMs: number) => number | undefined;
 }
 
@@ -59,8 +59,8 @@ interface Known {
 }
 
 /**
- * `earlier` are the ways of this peer's last life, by pod range. They are for machines whose peers are down: nobody
- * would carry frames there, and nobody answers a search.
+ * `earlier` are the paths of this peer's previous run, by pod range. They are used for machines whose peers are down,
+ * and so can neither carry frames nor answer probes.
  */
 export function createKnownWays(
   own: OwnAbilities,
@@ -82,7 +82,7 @@ export function createKnownWays(
         const said = JSON.stringify([key, address, hosts, ranges]);
         const old = before.get(peer);
         if (old?.said === said) {
-          // Whoever comes back may be reached otherwise now.
+          // A machine that comes back may now be reachable by another path.
           const isBack = machine.isAlive && !old.machine.isAlive;
           known.set(peer, { ...old, machine, ...(isBack && { atMs: nowMs }) });
           continue;
@@ -90,7 +90,7 @@ export function createKnownWays(
         const candidates = candidatesFor(machine, own);
         const isNew = old === undefined && !machine.isAlive;
         const kept = isNew ? earlier.get(ranges[0] ?? '') : undefined;
-        // The kernel knows the place that works.
+        // The kernel already has the working WireGuard endpoint.
         const wireHost =
           kept === undefined
             ? candidates.find(({ link }) => link === 'skein-wire')?.host
@@ -126,7 +126,7 @@ export function createKnownWays(
       one.atMs = isRoundOver ? nowMs + pauseMs : nowMs;
     },
     dueInMs: (nowMs) => {
-      // The end of a search is told, and the next one begins then.
+      // The end of a search is reported, and the next one starts then.
       if (busy() >= SEARCHES_LIMIT) return undefined;
       const due = [...known.values()].filter(isDue).map(({ atMs }) => Math.max(0, atMs - nowMs));
       return due.length === 0 ? undefined : Math.min(...due);
@@ -140,7 +140,7 @@ function candidatesFor(
   { lanAddress, hasWire }: OwnAbilities,
 ): readonly Candidate[] {
   const isOnLan = lanAddress !== undefined && areOnLan(lanAddress, address);
-  // A route of one family has no stop of the other.
+  // A route cannot have a next hop of the other IP family.
   const isAlike = ranges.every((range) => range.includes(':') === address.includes(':'));
   return [
     ...(isOnLan && isAlike ? [{ link: 'plain', host: address } as const] : []),

@@ -1,4 +1,5 @@
-// What an earlier life of this peer left in the kernel, so that it goes when it is no longer wanted. Pure.
+// Reads the routes, neighbours and WireGuard peers left by this peer's previous run, so that stale ones can be removed.
+// Pure.
 
 import type { LinkEntries, LinkEntry } from './network-links.ts';
 import { ROUTE_PROTOCOL } from './route-plan.ts';
@@ -6,7 +7,7 @@ import type { PodLink, PodWay } from './route-plan.ts';
 
 const FRAME_LINKS = 'skein-mesh skein-lan';
 
-/** Prints our routes, the keys of other machines, and where frames for them go. */
+/** Prints our routes, the WireGuard keys of other machines, and where frames for them are sent. */
 export const LOOK_FOR_ENTRIES = [
   `ip route show proto ${ROUTE_PROTOCOL}`,
   `ip -6 route show proto ${ROUTE_PROTOCOL}`,
@@ -18,7 +19,7 @@ export const LOOK_FOR_ENTRIES = [
   ].join('; ')}; done`,
 ].join('; ');
 
-/** Under the names that the plan gives them. What they say exactly is not known, so they are written once more. */
+/** The entries, under their names in the route plan. Their exact content is unknown, so they are written again. */
 export const entriesLeft = (printed: string): LinkEntries =>
   new Map(
     printed.split('\n').flatMap((line): (readonly [string, LinkEntry])[] => {
@@ -44,7 +45,7 @@ export function entryOf([first = '', ...more]: readonly string[]): readonly [str
   return first === '' ? ['', ''] : [`route ${first}`, `ip route del ${first} ${route}`];
 }
 
-/** The ways that do without the peers at both ends, by the pod range that they lead to. */
+/** The paths that work without the peers at either end, by destination pod range. */
 export const waysLeft = (printed: string, links: readonly PodLink[]): ReadonlyMap<string, PodWay> =>
   new Map(
     printed.split('\n').flatMap((line): (readonly [string, PodWay])[] => {
@@ -57,7 +58,10 @@ export const waysLeft = (printed: string, links: readonly PodLink[]): ReadonlyMa
     }),
   );
 
-/** Of an earlier life, the entries to keep until all machines were heard of: their pods may talk all the time. */
+/**
+ * The entries of the previous run to retain until all machines are known, since their pods may still be exchanging
+ * traffic.
+ */
 export const stillUnheard = (entries: LinkEntries, ranges: readonly string[]): LinkEntries =>
   new Map(
     [...entries].filter(
@@ -68,7 +72,7 @@ export const stillUnheard = (entries: LinkEntries, ranges: readonly string[]): L
     ),
   );
 
-/** Removes all of the network of pods from a machine. Any of it may be missing. */
+/** Removes the whole pod network from a machine. Any part may already be missing. */
 export const REMOVE_ALL: readonly string[] = [
   `ip route flush proto ${ROUTE_PROTOCOL} 2>/dev/null`,
   `ip -6 route flush proto ${ROUTE_PROTOCOL} 2>/dev/null`,

@@ -1,4 +1,4 @@
-// Decides which machines are gone with their pods, so that connections to them can be ended. Pure.
+// Decides which machines are down together with their pods, so that connections to them can be reset. Pure.
 //
 // A peer that is dead does not mean that its machine is. Where packets reach the machine without its peer, its kernel
 // is asked, which refuses a connection at once as long as it lives.
@@ -16,10 +16,10 @@ export interface Losses {
     nowMs: number,
   ) => void;
   readonly gone: (nowMs: number) => readonly KnownMachine[];
-  /** Whose kernels to ask now. Each counts as asked, until `answered`. */
+  /** The machines to probe now. Each probe counts as running until `answered` is called. */
   readonly questions: (nowMs: number) => readonly KnownMachine[];
   readonly answered: (peer: PeerId, isUp: boolean, nowMs: number) => void;
-  /** When to look again; undefined while nobody is missed. */
+  /** When to check again; undefined while no machine is missing. */
   readonly dueInMs: (nowMs: number) => number | undefined;
 }
 

@@ -1,4 +1,4 @@
-// The frames of pods on a stream: their form, and whose they are. Pure.
+// The wire format of pod frames on a mesh stream, and their source and destination. Pure.
 //
 //   length (2) | VXLAN header (8) | to (6) | from (6) | type (2) | packet
 
@@ -10,13 +10,13 @@ const TYPE = 20;
 const PACKET = 22;
 const IPV4 = 0x08_00;
 const IPV6 = 0x86_dd;
-/** Where the sender is in a packet, and the length of its address. */
+/** The offset and length of the source address in a packet. */
 const SENDERS = new Map([
   [IPV4, { at: PACKET + 12, bytes: 4 }],
   [IPV6, { at: PACKET + 8, bytes: 16 }],
 ]);
 
-/** The machine that it is for, as 12 hexadecimal digits. */
+/** The destination MAC address, as 12 hexadecimal digits. */
 export const destinationOf = (frame: Buffer): string => frame.toString('hex', TO, TO + 6);
 
 export function withLength(frame: Buffer): Buffer {
@@ -26,7 +26,7 @@ export function withLength(frame: Buffer): Buffer {
   return bytes;
 }
 
-/** Whether its sender is in one of these ranges. What is neither IPv4 nor IPv6 is from nobody. */
+/** Whether the source address is in one of these ranges. False for frames that are neither IPv4 nor IPv6. */
 export function isFromRange(frame: Buffer, ranges: readonly string[]): boolean {
   if (frame.length < PACKET) return false;
   const sender = SENDERS.get(frame.readUInt16BE(TYPE));
@@ -40,7 +40,7 @@ export function isFromRange(frame: Buffer, ranges: readonly string[]): boolean {
 const bounds = new Map<string, { readonly start: readonly number[]; readonly bits: number }>();
 const BOUNDS_LIMIT = 10_000;
 
-/** Kept, because each packet asks. */
+/** Cached, because it is needed for every packet. */
 function boundsOf(range: string): { readonly start: readonly number[]; readonly bits: number } {
   const known = bounds.get(range);
   if (known !== undefined) return known;
@@ -58,7 +58,7 @@ function hasPrefix(frame: Buffer, at: number, start: readonly number[], bits: nu
   return rest === 0 || (frame[at + whole]! ^ start[whole]!) >> (8 - rest) === 0;
 }
 
-/** Cuts a stream into frames. The function that it gives returns false when the stream makes no sense. */
+/** Splits a stream into frames. The returned function returns false if the stream is malformed. */
 export function createFrameCutter(cut: (frame: Buffer) => void): (bytes: Buffer) => boolean {
   let rest: Buffer | undefined;
   return (bytes) => {

@@ -1,18 +1,18 @@
-// Lets pods start once this machine has a network for them.
+// A gate that holds back pod starts until this machine's pod network is ready.
 
 import type { Clock, Result } from '../../../../runtime/index.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 
-/** A pod that waited this long is told why, and tried again. */
+/** After this wait the pod's start fails with the reason, and is retried. */
 const WAIT_LIMIT_MS = 10_000;
 
 export interface NetworkDoor {
   readonly open: () => void;
-  /** Says why it is still closed. */
+  /** Records why the gate is still closed. */
   readonly explain: (why: string) => void;
   /** Resolves when it is open, or fails after a while with the reason. */
   readonly pass: () => Promise<Result<void>>;
-  /** Undefined when it is open. */
+  /** Why the gate is closed; undefined when it is open. */
   readonly trouble: () => string | undefined;
 }
 

@@ -1,8 +1,8 @@
-// The port for links, routes and neighbours of this machine, and the form in which they are wanted.
+// The port for this machine's links, routes and neighbours, and the format of their desired state.
 
 import type { Result } from '../../../../runtime/index.ts';
 
-/** One thing that the kernel should have. Both texts are commands of a shell that may be repeated. */
+/** One item of desired kernel state. Both texts are idempotent shell commands. */
 export interface LinkEntry {
   /** `ip route replace …` */
   readonly put: string;
@@ -11,25 +11,25 @@ export interface LinkEntry {
   readonly expected?: readonly (readonly string[])[];
 }
 
-/** By names that say what there can be only one of, such as `route 10.244.2.0/24`; links come first. */
+/** Keyed by a name that identifies the kernel object, such as `route 10.244.2.0/24`; links come first. */
 export type LinkEntries = ReadonlyMap<string, LinkEntry>;
 
 export interface NetworkLinks {
-  /** Runs all commands, one after the other. Fails with what was said about those that failed. */
+  /** Runs all commands in order. Fails with the output of those that failed. */
   readonly run: (commands: readonly string[]) => Promise<Result<void>>;
   /** What one command prints; it may fail without harm, and then prints nothing. */
   readonly ask: (command: string) => Promise<Result<string>>;
-  /** What there is in the kernel stays. */
+  /** Leaves the kernel's state in place. */
   readonly close: () => void;
 }
 
-/** The commands that lead from one state to another: first what is new, then what goes, the last one first. */
+/** The commands that turn one state into another: additions first, then removals in reverse order. */
 export function linkCommands(old: LinkEntries, next: LinkEntries): readonly string[] {
   const added = [...next].filter(([name, { put }]) => old.get(name)?.put !== put);
   const removed = [...old].filter(([name]) => !next.has(name)).toReversed();
   return [...added.map(([, { put }]) => put), ...removed.map(([, { drop }]) => drop)];
 }
 
-/** The same without what the kernel was told, so that all of it is told once more. */
+/** The same entries, marked as not applied, so that all of them are written again. */
 export const untold = (entries: LinkEntries): LinkEntries =>
   new Map([...entries].map(([name, { drop }]) => [name, { put: '', drop }]));

@@ -1,4 +1,4 @@
-// Makes the links of this machine, and opens what this peer does for them itself.
+// Creates this machine's overlay links, and opens the peer's sockets for frames and path probes.
 
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { Mesh } from '../../../../mesh/index.ts';
@@ -22,14 +22,14 @@ import type { PodWay } from './route-plan.ts';
 import type { PodWayBoard } from './pod-paths.ts';
 import type { OpenWayProbes, WayProbes } from './path-probes.ts';
 
-/** What the machine has for a network of pods. */
+/** The host adapters that the pod network needs. */
 export interface PodNetworkPorts {
   readonly links: NetworkLinks;
   readonly openFrames: OpenFrameSocket;
   readonly openProbes: OpenWayProbes;
-  /** False when the container engine has a network that somebody else configured: it keeps that. */
+  /** False if the container engine already has a CNI network that Skein did not configure, which it then keeps. */
   readonly isEngineFree: () => Promise<Result<boolean>>;
-  /** Whether the engine has a network of pods now, whoever made it. */
+  /** Whether the engine has a pod network now, whoever configured it. */
   readonly hasEngineNetwork: () => Promise<boolean>;
   /** Gives the container engine these ranges for its pods, and resolves when it uses them. */
   readonly configureEngine: (ranges: readonly string[]) => Promise<Result<void>>;
@@ -54,9 +54,9 @@ export interface OpenPodNetwork {
   readonly machine: MachineLinks;
   readonly carrier: FrameCarrier;
   readonly probes: WayProbes;
-  /** What the kernel has, also of an earlier life of this peer. */
+  /** The kernel's entries, including those from a previous run of this peer. */
   readonly entries: LinkEntries;
-  /** By which ways an earlier life reached others, by pod range. */
+  /** The paths that a previous run used, by pod range. */
   readonly earlier: ReadonlyMap<string, PodWay>;
   readonly close: () => void;
 }
@@ -68,7 +68,10 @@ export interface OpeningOptions extends PodNetworkPorts {
   readonly mesh: Pick<Mesh, 'openStream' | 'handleStream'>;
 }
 
-/** Whether it is up to this peer. Without rules it leaves that to another peer of the machine, if there is one. */
+/**
+ * Whether this peer manages the pod network. Without nftables rules it defers to another peer on the machine, if there
+ * is one.
+ */
 export async function whoseNetwork(
   options: PodNetworkPorts & { readonly rules: PacketRules | undefined },
 ): Promise<Result<boolean>> {
@@ -79,7 +82,7 @@ export async function whoseNetwork(
   return failed(new SkeinError('unavailable', why));
 }
 
-/** Says `yes` where the kernel and the program for WireGuard are there. Its link may exist already. */
+/** Prints `yes` if the kernel supports WireGuard and `wg` is installed. The link may exist already. */
 const ASK_FOR_WIRE =
   '{ ip link show skein-wire || ip link add skein-wire type wireguard; } >/dev/null && wg show skein-wire >/dev/null && echo yes';
 
@@ -114,8 +117,8 @@ export async function openPodNetwork(
 }
 
 /**
- * The same network with other settings of the zone. Links follow when their entries are written. Where it has other
- * probes, the old ones are still open.
+ * The same network with new zone settings. Links change when their entries are written. If the result has new probes,
+ * the old ones are still open.
  */
 export async function adaptPodNetwork(
   options: OpeningOptions,
@@ -139,7 +142,7 @@ const linksFor = (
   lanAddress: trustsLan && areOnLan(address, address) ? address : undefined,
 });
 
-/** Whoever is in the network of pods may ask, by the ranges that it has then. */
+/** Answers probes from any address in the pod network's current ranges. */
 const probesFor = (
   { openProbes, store }: OpeningOptions,
   { own, podPort }: MachineLinks,
@@ -162,6 +165,6 @@ const together = (
   },
 });
 
-/** Before the machine gets another range. */
+/** Called before the machine gets a different range. */
 export const removePodNetwork = (links: NetworkLinks): Promise<Result<void>> =>
   links.run(REMOVE_ALL);

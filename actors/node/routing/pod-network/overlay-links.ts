@@ -1,4 +1,4 @@
-// The links of this machine that lead to pods of others, with their ports and addresses. Pure.
+// The WireGuard and VXLAN overlay links to the pods of other machines, with their ports and addresses. Pure.
 //
 //   podPort, UDP  WireGuard
 //   podPort + 1   VXLAN in the clear, where the zone trusts its LAN
@@ -8,16 +8,16 @@ import type { LinkEntries, LinkEntry } from './network-links.ts';
 import { CARRIER_ADDRESS, linkAddress, ROUTE_PROTOCOL, tunnelAddress } from './route-plan.ts';
 import type { PodLink } from './route-plan.ts';
 
-/** The network's number in VXLAN frames. */
+/** The VXLAN network identifier (VNI). */
 const NETWORK_ID = 7460;
-/** The sender of frames to CARRIER_ADDRESS, on a link of its own that leads nowhere. */
+/** The source address of frames to `CARRIER_ADDRESS`, on a link of its own that connects to nothing. */
 const POST_ADDRESS = '192.0.0.2';
-/** What the kernel lets a link carry at most. Each route says what its way takes. */
+/** The MTU of the links, about the most that the kernel allows. Each route sets the MTU of its own path. */
 const LINK_MTU = 65_000;
 
 /**
- * The MTU of pods, and of the way over the mesh, where each packet costs and bytes hardly do. Smaller ways are told to
- * pods by the kernel.
+ * The MTU of pods and of the mesh path, where the cost is per packet rather than per byte. The kernel reports smaller
+ * path MTUs to pods.
  */
 export const POD_MTU = 16_000;
 
@@ -28,18 +28,18 @@ export const portsOf = (podPort: number) => ({
 });
 
 /**
- * On loopback, between the kernel and this peer: frames for the kernel, frames from it, and the port that it sends from.
- * All are below 1024, where only root may send from.
+ * Loopback ports between the kernel and this peer: for frames to the kernel, for frames from it, and the source port.
+ * All are below 1024, so only root can send from them.
  */
 export const INNER_PORTS = { frames: 746, carrier: 747, sender: 748 } as const;
 
 export interface MachineLinks {
   /** The pod ranges of this machine. */
   readonly own: readonly string[];
-  /** Those of the zone. What is in them and has no route is nowhere. */
+  /** The pod ranges of the zone. Addresses in them that have no route are unreachable. */
   readonly zone: readonly string[];
   readonly podPort: number;
-  /** The machine's address, if frames may leave in the clear. */
+  /** The machine's address, if frames may be sent unencrypted. */
   readonly lanAddress: string | undefined;
   /** The secret key of WireGuard in base64, if this machine has it. */
   readonly wireKey: string | undefined;
@@ -70,8 +70,8 @@ export function machineEntries(machine: MachineLinks): LinkEntries {
   const frames = (local: string, port: number): string =>
     `address ${linkAddress(main)} type vxlan id ${NETWORK_ID} local ${local} dstport ${port} nolearning noudpcsum`;
   const { frames: inner, sender } = INNER_PORTS;
-  // Each link has them, because what is masqueraded gets an address of the link that it leaves by. Any other would be
-  // one that the next machine takes for a stranger's.
+  // Every link has the tunnel addresses, because masquerading uses an address of the outgoing link. The next machine
+  // would treat any other address as foreign.
   const up = (name: string): readonly LinkStep[] => [
     setUp(name, LINK_MTU),
     ...own.map((range) => ({
@@ -126,8 +126,9 @@ export function machineEntries(machine: MachineLinks): LinkEntries {
 }
 
 /**
- * The kernel passes packets on between pods and links. It would no longer heed IPv6 routers then, by which a machine may
- * have its address, so it is told to. Both stay when the network goes, since others may rely on them.
+ * Enables IP forwarding. That would make the kernel ignore IPv6 router advertisements, from which the machine may get
+ * its address, so it is told to accept them. Both settings stay when the network is removed, since other programs may
+ * rely on them.
  */
 function forwarding(own: readonly string[]): LinkEntry {
   const heed = 'for i in /proc/sys/net/ipv6/conf/*/accept_ra; do grep -q 1 $i && echo 2 > $i; done';
@@ -145,11 +146,11 @@ function forwarding(own: readonly string[]): LinkEntry {
   };
 }
 
-/** Nobody else can have the address, so IPv6 need not ask before it may be used. */
+/** No other machine can have the address, so IPv6 duplicate address detection is unnecessary. */
 const hostRange = (range: string): string =>
   `${tunnelAddress(range)}/${range.includes(':') ? '128 nodad' : '32'}`;
 
-/** A link that is there with the same words stays, so that pods notice no restart of their peer. */
+/** An existing link with the same arguments is left alone, so that pods do not notice a restart of their peer. */
 function link(name: string, words: string, then: readonly LinkStep[]): [string, LinkEntry] {
   const isThere = `ip link show ${name} 2>/dev/null | grep -qF 'alias ${words}'`;
   const make = `ip link del ${name} 2>/dev/null; ip link add ${name} ${words} && ip link set ${name} alias '${words}'`;
@@ -162,8 +163,8 @@ function linkThat(
   make: string,
   then: readonly LinkStep[],
 ): [string, LinkEntry] {
-  // Packets may come by another link than answers leave by. Of this and the value for all links, the higher one counts,
-  // and 2 wants any way back.
+  // Routing may be asymmetric, so use loose reverse path filtering (2). The kernel takes the higher of this value and
+  // the one for `all`.
   const anyWay = `echo 2 > /proc/sys/net/ipv4/conf/${name}/rp_filter`;
   const put = `${isThere} || { ${make}; }; ${[...then.map(({ command }) => command), anyWay].join('; ')}`;
   const expected = [

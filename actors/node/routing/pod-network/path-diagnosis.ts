@@ -1,4 +1,4 @@
-// Sends a full packet to each machine that is alive, for people who want to know how their pods reach each other.
+// Diagnoses pod network paths for `skein doctor`: sends an MTU-sized probe to each live machine.
 
 import type { KnownWays } from './known-paths.ts';
 import type { MachineLinks } from './overlay-links.ts';

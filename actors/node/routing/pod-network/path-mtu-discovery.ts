@@ -1,24 +1,24 @@
-// Finds out whether packets get to another machine by a link, and how large they may be.
+// Path MTU discovery: probes whether packets reach another machine over a link, and how large they may be.
 
 import type { NetworkLinks } from './network-links.ts';
 import { ROUTE_PROTOCOL } from './route-plan.ts';
 import type { WayLink } from './route-plan.ts';
 import type { WayProbes } from './path-probes.ts';
 
-/** What leads to another machine without its peer. */
+/** A link that reaches another machine without going through its peer. */
 export type DirectLink = Exclude<WayLink, 'skein-mesh'>;
 
-/** What a link adds to each packet, with the headers of IPv6 outside. */
+/** The encapsulation overhead of each link, assuming an IPv6 outer header. */
 const OVERHEAD_BYTES: Readonly<Record<DirectLink, number>> = {
   'skein-wire': 80,
   'skein-lan': 70,
   plain: 0,
 };
-/** Tried when the largest that the LAN takes is lost on the way: through tunnels, and what IPv6 promises. */
+/** Tried if probes of the LAN's MTU are lost: a size that fits through tunnels, and the IPv6 minimum. */
 const SMALLER_MTUS = [1_380, 1_280];
 const SMALL_BYTES = 100;
 const ANSWER_MS = 1_000;
-/** Both ends may still be told of each other, and WireGuard repeats its greeting after five seconds. */
+/** The two ends may not know of each other yet, and WireGuard repeats its handshake after five seconds. */
 const GREETINGS = 8;
 const ATTEMPTS = 2;
 const USUAL_MTU = 1_500;
@@ -30,11 +30,11 @@ export interface SearchedWay {
   readonly to: string;
   /** As `wordsTo` gives it. */
   readonly words: string;
-  /** Where the other machine is on the network below. */
+  /** The underlay address of the other machine. */
   readonly host: string;
 }
 
-/** The MTU of this way; undefined when nothing passes. Pods use their present way meanwhile. */
+/** The MTU of this path; undefined if no probe gets through. Pods keep using their current path meanwhile. */
 export async function searchWay(
   links: NetworkLinks,
   probes: WayProbes,
@@ -62,7 +62,7 @@ export async function searchWay(
   }
 }
 
-/** Whether a full packet still passes. */
+/** Whether an MTU-sized probe still gets through. */
 export async function isWayOpen(
   probes: WayProbes,
   to: string,
@@ -75,7 +75,7 @@ export async function isWayOpen(
   return false;
 }
 
-/** Of the link by which packets to this address leave the machine. */
+/** The MTU of the interface through which packets to this address leave the machine. */
 async function lanMtu(links: NetworkLinks, host: string): Promise<number> {
   const link = `ip route get ${host} | sed -n 's/.* dev \\([^ ]*\\).*/\\1/p'`;
   const said = await links.ask(`ip link show dev "$(${link})"`);

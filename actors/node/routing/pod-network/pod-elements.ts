@@ -1,4 +1,4 @@
-// What the rules of the pod network have to know: ranges and machines, as elements of their sets. Pure.
+// The nftables set elements for the pod network: ranges and machines. Pure.
 
 import type { Family, PacketChange } from '../nftables/ruleset.ts';
 
@@ -7,7 +7,7 @@ export interface PacketFacts {
   readonly zone: readonly string[];
   /** The pod ranges of dead machines. */
   readonly gone: readonly string[];
-  /** Machines that send frames in the clear. */
+  /** Machines that send unencrypted frames. */
   readonly members: readonly string[];
   /** Undefined where the LAN is not trusted. */
   readonly lanPort: number | undefined;
@@ -25,7 +25,7 @@ export function elementsOf(facts: PacketFacts): PacketElements {
       ...facts.zone.filter(isOfFamily).map((range) => `all-pods ${range}`),
       ...facts.gone.filter(isOfFamily).map((range) => `gone ${range}`),
       ...facts.members.filter(isOfFamily).map((address) => `members ${address}`),
-      // The port is closed to strangers of both families, also while no other machine is there.
+      // The port is closed to unknown senders in both IP families, even while there is no other machine.
       ...(facts.lanPort === undefined ? [] : [`lan-port ${facts.lanPort}`]),
     ]);
   return {

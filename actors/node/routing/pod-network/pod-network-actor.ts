@@ -1,4 +1,4 @@
-// The actor that joins the pods of this machine with those of the others.
+// The actor that runs the pod network overlay, which connects this machine's pods to those of other machines.
 //
 //   Node gets its range --> links of this machine --> engine is told --> pods may start
 //   machine comes, goes, moves, dies --> its routes, and what the rules know of it
@@ -38,11 +38,11 @@ import { hasSameLinks, nextStep, PARTING_MS } from './settings-change.ts';
 import { endsOf, examineWays } from './path-diagnosis.ts';
 import { isWayOpen, searchWay } from './path-mtu-discovery.ts';
 
-/** How long the kernel of a machine has to answer whose peer is dead. */
+/** How long to wait for the kernel of a machine whose peer is dead to answer a probe. */
 const LOOK_MS = 500;
-/** Between two looks at what is due. */
+/** The minimum time between two checks for due work. */
 const LEAST_MS = 20;
-/** How often ways that do not lead over the mesh are tested. */
+/** How often direct paths (all but the mesh) are probed. */
 const TEST_MS = 30_000;
 /** How often links, routes and sysctls are compared with the kernel's. */
 const RECONCILE_INTERVAL_MS = 30_000;
@@ -121,7 +121,7 @@ export const podNetworkActor: Actor<PodNetworkMessage, PodNetworkState, PodNetwo
   },
 };
 
-/** Calls `changed` for all that may change the way to a machine. */
+/** Calls `changed` for every event that may change the path to a machine. */
 function follow(
   { view, mesh, store }: PodNetworkOptions,
   changed: () => void,
@@ -197,7 +197,7 @@ function refresh(state: PodNetworkState, ctx: Ctx): void {
   }
 }
 
-/** Takes over the settings. Undefined while links are made. */
+/** Applies the settings. Undefined while links are being created. */
 function take(
   state: PodNetworkState,
   own: readonly string[],
@@ -241,7 +241,7 @@ function take(
   return state.working;
 }
 
-/** A node whose pods are reached without its peer, which is down: its kernel has the present settings. */
+/** A node that has a direct path and whose peer is down, so its kernel still has the current settings. */
 const awaitedBy = (
   { known, losses }: Working,
   machines: readonly KnownMachine[],
@@ -304,7 +304,7 @@ function opened(state: PodNetworkState, outcome: Result<OpenPodNetwork>, ctx: Ct
   refresh(state, ctx);
 }
 
-/** Ways that are closed now are left for the one over the mesh. */
+/** Probes the direct paths. Those that fail fall back to the mesh. */
 function test(state: PodNetworkState, working: Working, ctx: Ctx): void {
   const { known, probes, machine } = working;
   for (const { peer, ranges, isAlive } of state.machines) {

@@ -1,4 +1,5 @@
-// The share of the pod network in this peer's tables: who may send frames, what leaves under another address, who is gone.
+// The pod network's nftables rules: allowed frame senders, masquerading, MSS clamping, and rejecting traffic to dead
+// machines.
 
 import type { PacketPart } from '../nftables/ruleset.ts';
 import { INNER_PORTS } from './overlay-links.ts';
@@ -15,14 +16,14 @@ export const podPackets: PacketPart = {
       'set all-pods': `type ${type}; flags interval;`,
       // Pods of machines that are dead.
       'set gone': `type ${type}; flags interval;`,
-      // Machines that may send frames in the clear, and the port for that.
+      // Machines that may send unencrypted frames, and the port for those frames.
       'set members': `type ${type};`,
       'set lan-port': 'type inet_service;',
     };
   },
   chains: (family) => ({
     refuse: ['meta l4proto tcp reject with tcp reset', 'reject'],
-    // Ways differ in what they take, and not every network tells senders.
+    // MSS clamping: paths have different MTUs, and not every network reports that to senders.
     fit: [
       `${family} saddr @all-pods tcp option maxseg size set rt mtu`,
       `${family} daddr @all-pods tcp option maxseg size set rt mtu`,
@@ -30,7 +31,7 @@ export const podPackets: PacketPart = {
   }),
   hooks: (family) => ({
     ...(family === 'ip' && {
-      // Only root may send from these ports, so nobody else of the machine speaks for pods.
+      // Only root may send from these ports, so no other local user can spoof pod traffic.
       start: [
         `ip daddr ${CARRIER_ADDRESS} udp sport < 1024 dnat to 127.0.0.1:${carrier}`,
         `ip daddr ${CARRIER_ADDRESS} drop`,
@@ -38,14 +39,14 @@ export const podPackets: PacketPart = {
       ],
     }),
     leave: [
-      // Others know no way back to the address of a client outside, nor outsiders to that of a pod.
+      // Other machines have no return route to an external client, and external hosts have none to a pod.
       `oifname "skein-*" ${family} saddr != @all-pods masquerade`,
       `${family} daddr @all-pods ${family} daddr != @own-pods ${family} saddr != @all-pods masquerade`,
       `${family} saddr @own-pods ${family} daddr != @all-pods masquerade`,
     ],
     pass: [
-      // Each packet passes here, so what holds for few is looked up in chains of their own.
-      // Whoever talks to a pod of a dead machine hears of it with its next packet.
+      // Every packet passes here, so rare cases have their own chains. A packet to a pod of a dead machine is rejected,
+      // so the sender finds out at once.
       `${family} daddr @gone goto refuse`,
       'tcp flags syn jump fit',
     ],

@@ -1,4 +1,4 @@
-// What the actor of the pod network is given, hears and knows.
+// The options, messages and state of the pod network actor.
 
 import type { Store } from '../../../../consensus/index.ts';
 import type { Mesh } from '../../../../mesh/index.ts';
@@ -25,14 +25,14 @@ export interface PodNetworkOptions extends OpeningOptions {
     Mesh,
     'self' | 'member' | 'memberNamed' | 'onMember' | 'setFacts' | 'openStream' | 'handleStream'
   >;
-  /** Undefined where the kernel takes none, or another peer of this machine has them. */
+  /** Undefined if nftables is unusable, or another peer on this machine owns the rules. */
   readonly rules: PacketRules | undefined;
   readonly ways: PodWayBoard;
   readonly door: NetworkDoor;
   readonly memory: PodNetworkMemory;
 }
 
-/** What the kernel was told. It outlives a restart of the actor, as links and rules do. */
+/** What was written to the kernel. It outlives a restart of the actor, as links and rules do. */
 export interface PodNetworkMemory {
   entries: LinkEntries;
   elements: PacketElements;
@@ -54,9 +54,9 @@ export type PodNetworkMessage =
   | { readonly type: 'reconcile' }
   /** The kernel's state, read when `entries` had been written. */
   | { readonly type: 'read'; readonly entries: LinkEntries; readonly outcome: Result<string> }
-  /** Whether the kernel of a machine lives whose peer is dead. */
+  /** Whether a machine whose peer is dead still answers probes. */
   | { readonly type: 'looked'; readonly peer: string; readonly isUp: boolean }
-  /** A search or test has ended; without a way nothing came back. */
+  /** A path search or test has ended; `way` is undefined if no probe came back. */
   | {
       readonly type: 'found';
       readonly known: KnownWays;
@@ -72,7 +72,7 @@ export interface Working extends OpenPodNetwork {
 }
 
 export interface PodNetworkState extends PodNetworkOptions {
-  /** Tells the rules that all machines are known. */
+  /** Tells the nftables writer that all machines are known. */
   readonly tellKnown: () => void;
   readonly stops: readonly (() => void)[];
   /** Undefined until the engine has answered. */
@@ -88,7 +88,7 @@ export interface PodNetworkState extends PodNetworkOptions {
 
 export type Ctx = Context<PodNetworkMessage>;
 
-/** Tells people why pods do not reach all others yet. */
+/** Reports why pods cannot reach all other pods yet. */
 export function complain(state: PodNetworkState, why: string, ctx: Ctx): void {
   if (state.trouble !== why) ctx.log.warn('the network of pods is not complete here yet', { why });
   state.trouble = why;

@@ -1,4 +1,4 @@
-// Writes what this machine should know of the others: into the kernel, its rules, and what carries frames.
+// Applies the desired pod network state to the kernel's links and routes, to nftables, and to the frame carrier.
 
 import type { Result } from '../../../../runtime/index.ts';
 import { stillUnheard } from './leftover-entries.ts';
@@ -17,7 +17,7 @@ import { wantedOf } from './desired-entries.ts';
 export const RETRY_MS = 5_000;
 const LOGGED_LIMIT = 5;
 
-/** Tells the kernel, the rules and the carrier what has changed. */
+/** Writes the changes to the kernel, the nftables rules and the frame carrier. */
 export function write(state: PodNetworkState, working: Working, ctx: Ctx): void {
   const { machines, links, rules, view, mesh, memory } = state;
   const left = stillUnheard(memory.entries, unheardRanges(view, mesh, working.machine.zone));

@@ -1,24 +1,24 @@
-// Which pods of other machines this machine's kernel reaches by their addresses.
+// Tracks which pods on other machines the kernel can route to directly, by pod IP.
 
 import { createRangeTest } from './remote-machines.ts';
 
-/** Where there is no way, connections go through fronts and the mesh. */
+/** Without a path, connections go through the userspace proxy and the mesh. */
 export interface PodWays {
   /** `address` is a pod's own, on another machine. */
   readonly isDirect: (node: string, address: string) => boolean;
-  /** The pod ranges of the nodes whose peers live, and are reached even while this one is down. */
+  /** The pod ranges of nodes whose peers are alive and that stay reachable while this peer is down. */
   readonly lasting: () => ReadonlyMap<string, readonly string[]>;
-  /** Told with the names of nodes whose way came, went or moved. Returns a function that stops it. */
+  /** Calls back with the nodes whose path was added, removed or changed. Returns a function that unsubscribes. */
   readonly onChange: (changed: (nodes: readonly string[]) => void) => () => void;
 }
 
-/** How a full packet fares on its way to another machine. */
+/** The result of an MTU-sized probe to another machine. */
 export interface WayReport {
   readonly node: string;
-  /** The name of the link that leads there. */
+  /** The name of the link that the path uses. */
   readonly link: string;
   readonly mtu: number;
-  /** Whether it came back. */
+  /** Whether the probe came back. */
   readonly isOpen: boolean;
   /** Whether both machines have WireGuard. */
   readonly hasWire: boolean;
@@ -27,10 +27,13 @@ export interface WayReport {
 }
 
 export interface PodWayBoard extends PodWays {
-  /** Sends a full packet to each machine that is alive. Takes at most a second. */
+  /** Sends an MTU-sized probe to each live machine. Takes at most a second. */
   readonly examine: () => Promise<readonly WayReport[]>;
   readonly examineBy: (examine: PodWayBoard['examine']) => void;
-  /** Replaces all ways: the pod ranges that can be reached, for each node. `lasting` names those without this peer. */
+  /**
+   * Replaces all paths: the reachable pod ranges of each node. `lasting` names the nodes whose path works without this
+   * peer.
+   */
   readonly show: (
     ranges: ReadonlyMap<string, readonly string[]>,
     lasting?: ReadonlySet<string>,

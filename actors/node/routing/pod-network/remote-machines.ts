@@ -1,4 +1,4 @@
-// Finds the machines whose pods this one may reach, from the log and from what they say of themselves. Pure.
+// Lists the other machines in the pod network, from their Nodes and from what their peers advertise by gossip. Pure.
 
 import ipaddr from 'ipaddr.js';
 import type { Member, Mesh, PeerId } from '../../../../mesh/index.ts';
@@ -13,24 +13,24 @@ import { isWireKey } from './wireguard-peers.ts';
 export interface KnownMachine {
   readonly node: string;
   readonly peer: PeerId;
-  /** Of its pods, one for each family. */
+  /** Its pod ranges, one per IP family. */
   readonly ranges: readonly string[];
   readonly isAlive: boolean;
   /** Dead, not only suspected. */
   readonly isDead: boolean;
-  /** What its peer said when it stopped; 0 when it said nothing. */
+  /** The downtime that its peer announced when it stopped; 0 if it announced none. */
   readonly returnsWithinMs: number;
   /** Its public key for WireGuard, if it has that. */
   readonly key: string | undefined;
   /** Its address for other machines of its LAN. */
   readonly address: string | undefined;
-  /** Where it may be reached from anywhere, the most likely first. */
+  /** Addresses at which it may be reachable from anywhere, the most likely first. */
   readonly hosts: readonly string[];
 }
 
 /**
- * The pod ranges of a Node, in one form. Only those inside of the zone's count: nobody leads other addresses to a
- * machine by writing them into its Node.
+ * The pod ranges of a Node, in canonical form. Only ranges inside the zone's count, so that editing a Node cannot
+ * divert other addresses to its machine.
  */
 export function podRangesOf(
   node: Stored<'Node'> | undefined,
@@ -45,7 +45,7 @@ export function podRangesOf(
   });
 }
 
-/** Nodes whose peers have not been heard of yet, as after a start of this one. */
+/** Nodes whose peers are not in the membership list yet, as after this peer has started. */
 const unheardNodes = (
   view: Pick<ObjectView, 'get' | 'list'>,
   mesh: Pick<Mesh, 'self' | 'member' | 'memberNamed'>,
@@ -62,7 +62,9 @@ export const unheardRanges = (
   zone: readonly string[],
 ): readonly string[] => unheardNodes(view, mesh).flatMap((node) => podRangesOf(node, zone));
 
-/** Whether pods of more machines will be known soon. One that the zone has lost may be off for weeks. */
+/**
+ * Whether more machines will be known soon. Nodes that the zone has lost do not count, since they may be off for weeks.
+ */
 export const isMoreToHear = (
   view: Pick<ObjectView, 'get' | 'list'>,
   mesh: Pick<Mesh, 'self' | 'member' | 'memberNamed'>,
@@ -74,8 +76,8 @@ export const isMoreToHear = (
   );
 
 /**
- * All but this one whose engine uses the zone's network of pods. `before` is what was found last: a peer that starts
- * again tells of its network a little later, and its pods go on meanwhile.
+ * All other machines whose engine uses the zone's pod network. `before` is the previous result: a restarting peer
+ * advertises its network a little late, and its pods keep running meanwhile.
  */
 export function otherMachines(
   view: Pick<ObjectView, 'get' | 'list'>,
@@ -119,12 +121,12 @@ function hostsOf({ facts, addresses }: Member): readonly string[] {
 
 const LAN_KINDS = new Set(['private', 'uniqueLocal', 'linkLocal']);
 
-/** Whether packets between these addresses stay on a LAN: none of them is one of the internet. */
+/** Whether packets between these addresses stay on a LAN, which is assumed if neither is public. */
 export const areOnLan = (one: string, other: string): boolean =>
   [one, other].every((each) => isIpAddress(each) && LAN_KINDS.has(ipaddr.parse(each).range())) &&
   one.includes(':') === other.includes(':');
 
-/** Tells addresses in any of these ranges. */
+/** Returns a test for whether an address is in any of these ranges. */
 export function createRangeTest(ranges: readonly string[]): (address: string) => boolean {
   const blocks = ranges.flatMap((range) => parseCidr(range) ?? []);
   return (address) => {

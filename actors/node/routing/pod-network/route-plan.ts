@@ -12,7 +12,7 @@ import type { LinkEntry, LinkEntries } from './network-links.ts';
 
 export type PodLink = 'skein-wire' | 'skein-lan' | 'skein-mesh';
 
-/** `plain` is no link of ours: packets leave as they are, by that to the LAN. */
+/** `plain` is not a link that Skein creates: packets leave unencapsulated through the LAN interface. */
 export type WayLink = PodLink | 'plain';
 
 /** How the packets for one machine's pods leave. */
@@ -26,22 +26,22 @@ export interface OtherMachine {
   readonly node: string;
   /** Of its pods, one for each family. */
   readonly ranges: readonly string[];
-  /** Its address on the LAN; absent where frames to it are not sent in the clear. */
+  /** Its LAN address; absent if frames to it must be encrypted. */
   readonly lanAddress?: string;
   readonly way: PodWay;
 }
 
-/** Nobody has this address: what is sent to it is led to the socket of this peer. */
+/** A dummy address that no host has. Packets to it are redirected to this peer's socket. */
 export const CARRIER_ADDRESS = '192.0.0.8';
 
-/** Marks our routes, for people and for the next life of this peer. */
+/** Marks our routes, for people and for this peer's next run. */
 export const ROUTE_PROTOCOL = 74;
 
-/** The address of a machine in the network of pods: the first of its range, which no pod gets. */
+/** A machine's own address in the pod network: the first of its range, which no pod gets. */
 export const tunnelAddress = (range: string): string =>
   formatAddress(firstAddress(parseCidr(range)!));
 
-/** Made from the range, so that nobody has to tell it. */
+/** The MAC address is derived from the range, so that it need not be advertised. */
 export function linkAddress(range: string): string {
   const bytes = firstAddress(parseCidr(range)!).toByteArray();
   // The prefix of an IPv6 range that tells machines apart ends with its eighth byte.
@@ -50,8 +50,8 @@ export function linkAddress(range: string): string {
 }
 
 /**
- * The next stop for packets to a range. That of IPv6 belongs to its link, since the kernel refuses one that it would
- * reach by another link.
+ * The next hop for a range. For IPv6 it is link-local, since the kernel rejects a next hop that it would reach over
+ * another link.
  */
 function gatewayTo(range: string, mac: string): string {
   if (!range.includes(':')) return tunnelAddress(range);
@@ -60,10 +60,13 @@ function gatewayTo(range: string, mac: string): string {
   return tunnelAddress(`fe80::${digits.slice(4, 8)}:${digits.slice(8)}/128`);
 }
 
-/** How a route leads to a range by a link: `via 10.244.2.0 dev skein-mesh onlink`. `host` is the machine's on the LAN. */
+/**
+ * The `ip route` arguments for a range over a link: `via 10.244.2.0 dev skein-mesh onlink`. `host` is the machine's LAN
+ * address.
+ */
 export function wordsTo(range: string, mac: string, link: WayLink, host: string): string {
   if (link === 'plain') return `via ${host}`;
-  // Whatever enters WireGuard is led by its range.
+  // WireGuard picks the peer by its allowed IPs, so no next hop is needed.
   if (link === 'skein-wire') return `dev ${link}`;
   return `via ${gatewayTo(range, mac)} dev ${link}${range.includes(':') ? '' : ' onlink'}`;
 }
@@ -112,7 +115,7 @@ function neighbourOf(range: string, mac: string, link: PodLink): readonly [strin
   return [`neighbour ${address} ${link}`, { put, drop: `ip neigh del ${address} dev ${link}` }];
 }
 
-/** `own` is the pod range of this machine whose first address is that of its programs. */
+/** `own` is this machine's pod range, whose first address is the source address for host processes. */
 function routeTo(
   range: string,
   way: string,

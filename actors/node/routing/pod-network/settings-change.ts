@@ -1,4 +1,4 @@
-// Decides how this machine takes over new settings of the network of pods, so that pods talk all the time. Pure.
+// Decides how this machine switches to new pod network settings without interrupting pod traffic. Pure.
 //
 //   its own ranges are others    everything anew: its pods get other addresses
 //   another port, other trust    all over the mesh, until every machine has heard of it; then other links
@@ -8,14 +8,14 @@
 
 import type { ZoneNetwork } from '../../../objects/routing/zone-network.ts';
 
-/** How long machines may take to hear of new settings. Links with different ones do not hear each other. */
+/** How long new settings may take to reach all machines. Links with different settings cannot communicate. */
 export const PARTING_MS = 5_000;
 
 export interface PresentSettings {
   readonly network: ZoneNetwork;
   /** The pod ranges of this machine. */
   readonly own: readonly string[];
-  /** When links may change; undefined while they shall not. */
+  /** When links may be changed; undefined while no change is planned. */
   readonly partsAtMs: number | undefined;
 }
 
@@ -33,7 +33,7 @@ export function nextStep(
 ): SettingsStep {
   if (own.join() !== next.own.join()) return 'anew';
   if (hasSameLinks(network, next.network)) {
-    // Somebody has changed them back.
+    // The settings have been reverted.
     const isSame = partsAtMs === undefined && network.pods.join() === next.network.pods.join();
     return isSame ? 'none' : 'adapt';
   }

@@ -1,4 +1,4 @@
-// Adapter: one kept shell that runs `ip`, `bridge` and `wg`. Starting programs from a large process stops its event loop.
+// Adapter: one long-lived shell that runs `ip`, `bridge` and `wg`. Spawning from a large process blocks its event loop.
 
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
@@ -10,7 +10,7 @@ import type { NetworkLinks } from './network-links.ts';
 const ANSWER_LIMIT_MS = 30_000;
 const SAID_LIMIT = 300;
 
-/** Their commands are read in one go, which is much faster than a program for each. */
+/** These commands run in batch mode, which is much faster than one process each. */
 const BATCHED = /^(ip|bridge) ((?:route|neigh|fdb) (?:replace|del) .*)$/;
 
 interface Running {
@@ -19,12 +19,12 @@ interface Running {
   heard: () => void;
 }
 
-/** `words` start the shell, such as `['sh']`. One call at a time; others wait. */
+/** `words` is the shell's command line, such as `['sh']`. Calls run one at a time. */
 export function createShellNetworkLinks(words: readonly [string, ...string[]]): NetworkLinks {
   let running: Running | undefined;
   let count = 0;
   let last: Promise<unknown> = Promise.resolve();
-  /** Whoever still waits when the shell is closed must not start it once more. */
+  /** Calls still queued when the shell is closed must not start it again. */
   let closings = 0;
 
   const start = (): Running => {
@@ -37,7 +37,7 @@ export function createShellNetworkLinks(words: readonly [string, ...string[]]): 
     };
     child.on('error', ended);
     child.on('close', ended);
-    // It has ended, which is told above.
+    // The shell has exited, which is handled above.
     child.stdin.on('error', () => undefined);
     child.stdout.setEncoding('utf8').on('data', (text: string) => {
       started.said += text;
@@ -100,7 +100,7 @@ export function createShellNetworkLinks(words: readonly [string, ...string[]]): 
   };
 }
 
-/** All that these programs print is about failures. */
+/** These programs print only errors. */
 function scriptOf(commands: readonly string[]): string {
   const lines: string[] = [];
   let open: string | undefined;

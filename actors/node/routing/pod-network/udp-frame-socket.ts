@@ -1,4 +1,4 @@
-// Adapter: takes frames from the kernel and gives it others, over UDP on loopback.
+// Adapter: exchanges VXLAN frames with the kernel over UDP on loopback.
 
 import { createSocket } from 'node:dgram';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
@@ -8,7 +8,9 @@ import { INNER_PORTS } from './overlay-links.ts';
 
 const HOST = '127.0.0.1';
 const { carrier, frames } = INNER_PORTS;
-/** The kernel's queue of frames, about what one turn of the event loop can take. What is more is lost, as on any wire. */
+/**
+ * The socket buffer: about what one turn of the event loop can handle. Excess frames are dropped, as on any network.
+ */
 const QUEUE_BYTES = 1 << 20;
 
 export const openUdpFrameSocket: OpenFrameSocket = (taken) =>
@@ -16,7 +18,7 @@ export const openUdpFrameSocket: OpenFrameSocket = (taken) =>
     const socket = createSocket({ type: 'udp4', recvBufferSize: QUEUE_BYTES });
     let isBound = false;
     socket.on('error', (error: NodeJS.ErrnoException) => {
-      // It would keep its descriptor, and this is tried again and again.
+      // An unbound socket would leak its descriptor on every retry.
       if (!isBound) socket.close();
       const why = `cannot take frames at ${HOST}:${carrier}, UDP: ${error.message}`;
       resolve(failed(new SkeinError(socketErrorCode(error), why)));

@@ -1,4 +1,4 @@
-// Adapter: sends packets of a given size over UDP, and sends those of others back.
+// Adapter for path probes: sends UDP packets of a given size, and echoes those of other machines.
 //
 //   question (1) or answer (2) | number (4) | zeros
 
@@ -11,7 +11,7 @@ import type { OpenWayProbes } from './path-probes.ts';
 const QUESTION = 1;
 const ANSWER = 2;
 const HEAD_BYTES = 5;
-/** Of IP and UDP. */
+/** The size of the IP and UDP headers. */
 const headersOf = (address: string): number => (isIPv6(address) ? 48 : 28);
 
 export const openUdpWayProbes: OpenWayProbes = (address, port, mayAsk) =>
@@ -22,7 +22,7 @@ export const openUdpWayProbes: OpenWayProbes = (address, port, mayAsk) =>
     const lost = (): void => undefined;
     let isBound = false;
     socket.on('error', (error: NodeJS.ErrnoException) => {
-      // It would keep its descriptor, and this is tried again and again.
+      // An unbound socket would leak its descriptor on every retry.
       if (!isBound) socket.close();
       const why = `cannot test ways at ${address}:${port}, UDP: ${error.message}`;
       resolve(failed(new SkeinError(socketErrorCode(error), why)));
@@ -66,7 +66,7 @@ export const openUdpWayProbes: OpenWayProbes = (address, port, mayAsk) =>
 /** On a busy machine the time may be up while the answer waits to be read. */
 const afterReading = (act: () => void): void => void setImmediate(act);
 
-/** Nothing listens there over TCP, and a kernel that lives says so. */
+/** Nothing listens on this TCP port, so a live kernel refuses the connection. */
 const isRefused = (host: string, port: number, limitMs: number): Promise<boolean> =>
   new Promise((resolve) => {
     const socket = connect({ host, port });

@@ -1,8 +1,8 @@
-// The other ends of this machine's WireGuard link. Pure.
+// The peer entries of this machine's WireGuard link. Pure.
 
 import type { LinkEntries } from './network-links.ts';
 
-/** Keeps the way open through NAT and firewalls. */
+/** Keeps the path open through NAT and firewalls. */
 const KEEPALIVE_SECONDS = 25;
 
 export interface WirePeer {
@@ -11,7 +11,7 @@ export interface WirePeer {
   readonly ranges: readonly string[];
 }
 
-/** The kernel only takes packets of a key from the pods of its machine. */
+/** With `allowed-ips`, the kernel accepts packets under a key only from that machine's pod ranges. */
 export const wirePeers = (peers: readonly WirePeer[], port: number): LinkEntries =>
   new Map(
     peers.map(({ key, host, ranges }) => {
@@ -23,5 +23,5 @@ export const wirePeers = (peers: readonly WirePeer[], port: number): LinkEntries
     }),
   );
 
-/** A key as others say it is only used when it is one. */
+/** Keys advertised by other peers are validated before use. */
 export const isWireKey = (key: string): boolean => /^[A-Za-z0-9+/]{43}=$/.test(key);

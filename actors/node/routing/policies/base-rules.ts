@@ -1,17 +1,17 @@
-// The fixed share of policies in this peer's table: which packets are judged, and where.
+// The static nftables rules for network policies: which packets are evaluated, and at which hooks.
 
 import type { PacketPart } from '../nftables/ruleset.ts';
 
-/** Pods under a policy on this machine, each with the chain for what it sends or gets. */
+/** Maps each local pod that a policy selects to its egress or ingress chain. */
 export const FROM_POD = 'from-pod';
 export const TO_POD = 'to-pod';
-/** Pods under a policy, each with itself: a Service may lead a pod to itself. */
+/** Each selected pod paired with itself, for hairpin traffic: a Service may route a pod to itself. */
 export const SAME_POD = 'same-pod';
-/** Refuses whatever comes. */
+/** A chain that denies everything. */
 export const CLOSED = 'closed';
-/** Where the peer takes connections of pods, which it judges itself before it forwards them. */
+/** The userspace proxy's listeners. The peer evaluates policies for these connections itself before forwarding them. */
 export const FRONTS = 'policy-fronts';
-/** The cluster's DNS. Policies never keep a pod from names. */
+/** The cluster's DNS, which policies never block. */
 export const NAMES = 'policy-names';
 
 const NEIGHBOURS =
@@ -30,7 +30,7 @@ export const policyPart: PacketPart = {
   },
   chains: (family) => ({
     [CLOSED]: [`reject with ${family === 'ip' ? 'icmp' : 'icmpv6'} type admin-prohibited`],
-    // An answer belongs to a connection that was judged.
+    // Replies belong to a connection that has already been allowed.
     obey: [
       'ct state established,related return',
       `ct original ${family} daddr @${NAMES} return`,

@@ -1,4 +1,4 @@
-// Reads a ClusterNetworkPolicy: rules for the whole cluster, which stand before or behind those of namespaces.
+// Parses a ClusterNetworkPolicy: cluster-wide rules that are evaluated before or after namespaced NetworkPolicies.
 
 import type { LabelSelector } from 'kubernetes-types/meta/v1.d.ts';
 import { parseCidr } from '../../../values/cidr.ts';
@@ -47,7 +47,7 @@ interface Rule {
   readonly protocols?: readonly ProtocolWish[];
 }
 
-/** The fields that are read here. Its definition has checked them, unless people have replaced that. */
+/** The fields that are read here. The CRD has validated them, unless a user has replaced it. */
 export interface ClusterNetworkPolicy {
   readonly metadata?: { readonly name?: string };
   readonly spec?: {
@@ -61,7 +61,7 @@ export interface ClusterNetworkPolicy {
 
 const ACTIONS = { Accept: 'allow', Deny: 'refuse', Pass: 'pass' } as const;
 
-/** Undefined without a subject that can be read, where it covers nobody. */
+/** Undefined if the subject cannot be parsed; such a policy selects no pods. */
 export function clusterPolicyOf({
   metadata,
   spec,
@@ -79,8 +79,8 @@ export function clusterPolicyOf({
 }
 
 /**
- * A definition of a later version may allow what is unknown here. Then the rule is closed: it accepts less, and what it
- * would refuse or pass on is refused whoever it is.
+ * A later version of the CRD may allow fields that are unknown here. The rule then fails closed: an accept rule matches
+ * less, and a deny or pass rule denies all peers.
  */
 function ruleOf({ action, protocols }: Rule, peers: readonly Peer[] = []): TrafficRule {
   const ends = peers.map(endsOf);
@@ -108,7 +108,7 @@ function endsOf(peer: Peer): readonly End[] | undefined {
   });
 }
 
-/** Undefined for other ends, and where a selector has an operator that is none. */
+/** Undefined for peers that are not pods, and if a selector has an invalid operator. */
 function choiceOf({ namespaces, pods }: PodsPeer): PodChoice | undefined {
   const spaces = selectorOf(namespaces ?? (pods && (pods.namespaceSelector ?? {})));
   const chosen = selectorOf(pods?.podSelector ?? {});

@@ -1,11 +1,12 @@
-// Who put which element into the kernel's sets, so that what one pod leaves behind takes nothing from the next. Pure.
+// Tracks the owner of each nftables set element, so that removing an old pod does not remove a new pod's reused
+// address. Pure.
 
 import type { PacketChange } from '../nftables/ruleset.ts';
 
 export type Element = Extract<PacketChange, { readonly type: 'element' }>;
 
 export interface ElementLedger {
-  /** These are all elements of `owner` from now on. An address that another one had belongs to the last who came. */
+  /** Replaces all elements of `owner`. An address that had another owner passes to the latest one. */
   readonly replace: (owner: string, elements: readonly Element[]) => readonly PacketChange[];
   readonly add: (owner: string, element: Element) => readonly PacketChange[];
   /** The sets are gone, with all that is in them. */

@@ -1,4 +1,5 @@
-// Keeps the kernel's rules equal to the policies: chains for the pods of this machine, sets for whom these name.
+// Syncs network policies to nftables: chains for this machine's pods, and sets for the peers that those chains refer
+// to.
 //
 //   policy changed      -> chains and sets of the pods here, and the members of new sets
 //   pod changed         -> its elements
@@ -25,7 +26,7 @@ import type { Direction, TrafficPolicy } from './traffic-policy.ts';
 
 /** What has changed since the last time. */
 export interface PolicyNews {
-  /** Policies, or pods of this machine. */
+  /** Whether policies or this machine's pods have changed. */
   readonly areRulesNew: boolean;
   /** Pods by uid; also those that are gone. */
   readonly pods: ReadonlySet<string>;
@@ -35,9 +36,9 @@ export interface PolicyNews {
 export interface KernelPolicies {
   /** The changes that make the kernel's rules right again. */
   readonly follow: (news: PolicyNews) => readonly PacketChange[];
-  /** The same without trusting what is remembered of pods. */
+  /** The same, but recomputed without the cached state of pods. */
   readonly renew: () => readonly PacketChange[];
-  /** Whether a change of pods elsewhere can matter. */
+  /** Whether changes to pods on other machines can matter. */
   readonly hasSets: () => boolean;
   /** Whether this pod of this machine is under a policy. */
   readonly isCovered: (uid: string) => boolean;
@@ -79,7 +80,7 @@ export function createKernelPolicies(options: PodChainOptions): KernelPolicies {
       return doors.length === 0 ? [] : [itself, ...doors];
     });
 
-  /** Nobody knows which policies cover a pod that the zone has forgotten. So it gets no connections until it ends. */
+  /** The policies of a pod that is no longer in the store are unknown, so its connections are denied until it stops. */
   const closedTo = (uid: string): readonly Element[] =>
     ofOwnPods(options, options.pods.unknownAddresses(uid)).flatMap((key) =>
       [FROM_POD, TO_POD].map((map) => ({ type: 'element', in: map, key, value: `jump ${CLOSED}` })),

@@ -1,4 +1,4 @@
-// Reads a NetworkPolicy.
+// Parses a NetworkPolicy into a `TrafficPolicy`.
 
 import type { NetworkPolicyPeer, NetworkPolicyPort } from 'kubernetes-types/networking/v1.d.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
@@ -18,7 +18,7 @@ export const LAST_PORT = 65_535;
 export function trafficPolicyOf({ metadata, spec }: Stored<'NetworkPolicy'>): TrafficPolicy {
   const { name = '', namespace = '' } = metadata ?? {};
   const { podSelector = {}, policyTypes, ingress = [], egress = [] } = spec ?? {};
-  // Without types it is about what comes in, and about what goes out only if it says something about that.
+  // Without `policyTypes`, a policy applies to ingress, and to egress only if it has egress rules.
   const types = policyTypes ?? (egress.length > 0 ? ['Ingress', 'Egress'] : ['Ingress']);
   const rule = (
     ports: readonly NetworkPolicyPort[] | undefined,
@@ -31,14 +31,14 @@ export function trafficPolicyOf({ metadata, spec }: Stored<'NetworkPolicy'>): Tr
   return {
     name: `networkpolicy ${namespace}/${name}`,
     tier: 'namespace',
-    // A selector that cannot be read covers every pod here, and as a peer it admits none.
+    // Fail closed: an invalid selector selects every pod as the subject, and no pod as a peer.
     covers: { namespace, namespaces: [], pods: selectorOf(podSelector) ?? [] },
     ...(types.includes('Ingress') && { in: ingress.map(({ ports, from }) => rule(ports, from)) }),
     ...(types.includes('Egress') && { out: egress.map(({ ports, to }) => rule(ports, to)) }),
   };
 }
 
-/** An empty list of peers or ports restricts nothing, as none does. */
+/** An empty list of peers or ports matches everything, like a missing one. */
 const isMissing = (list: readonly unknown[] | undefined): list is undefined | readonly [] =>
   list === undefined || list.length === 0;
 

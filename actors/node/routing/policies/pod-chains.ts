@@ -1,4 +1,4 @@
-// Plans the chains of this node's pods: which policies cover each pod, and which of them fit the node's budget.
+// Plans the policy chains of this node's pods: which policies select each pod, and which of them fit the node's budget.
 
 import { untraced } from '../../../../runtime/index.ts';
 import type { Processing } from '../../../../runtime/index.ts';
@@ -32,14 +32,14 @@ export interface PodChains {
   readonly overBudget: ReadonlySet<TrafficPolicy>;
 }
 
-/** Pods that the same policies cover in one direction, and that therefore share a chain. */
+/** Pods that the same policies select in one direction, and that therefore share a chain. */
 interface Group {
   readonly direction: Direction;
   readonly policies: readonly CompiledPolicy[];
   readonly uids: string[];
 }
 
-/** Returns the function that plans. It compiles each version of a policy once. */
+/** Returns the planning function, which compiles each version of a policy once. */
 export function createChainPlanner(
   options: PodChainOptions,
 ): (membersOf: (set: AddressSet) => number) => PodChains {

@@ -1,4 +1,4 @@
-// The actor that keeps the kernel's rules for pods equal to the policies, and lets no pod start before it has its own.
+// The actor that enforces network policies in nftables, and holds back each pod's start until its rules are in place.
 //
 //   policy, pod, namespace --changed--> the changes for both families --> the kernel
 //   a pod has its address  --starts---> its rules are in the kernel   --> its containers start
@@ -29,11 +29,11 @@ interface PolicyOptions {
   readonly rules: PacketRules;
   readonly memory: PolicyMemory;
   readonly ways: Pick<PodWays, 'onChange'>;
-  /** Tells the owners of policies that do not fit this node's budget. */
+  /** Notifies the owners of policies that do not fit this node's budget. */
   readonly report: (overBudget: readonly TrafficPolicy[]) => void;
 }
 
-/** What the kernel has from this peer. It outlives a restart of the actor, as the rules do. */
+/** What this peer has written to the kernel. It outlives a restart of the actor, as the rules do. */
 export interface PolicyMemory {
   readonly node: string;
   readonly pods: RunningPods;
@@ -63,10 +63,10 @@ export type PolicyMessage =
       readonly type: 'starts';
       readonly uid: string;
       readonly addresses: readonly string[];
-      /** Hears when its rules are in the kernel, or why they are not. */
+      /** Gets a reply when the pod's rules are in the kernel, or the reason why they are not. */
       readonly replyTo: ActorRef<Result<void>>;
     }
-  /** Nothing of the pod is left here. */
+  /** The pod has been completely removed from this machine. */
   | { readonly type: 'ended'; readonly uid: string }
   | { readonly type: 'told' };
 
@@ -158,7 +158,7 @@ function starts(
   refresh(state);
   const isCovered = [...memory.families.values()].some((policies) => policies.isCovered(uid));
   if (!isCovered) return replyTo.tell(ok(undefined));
-  // The pod hears of it even if this actor starts anew meanwhile.
+  // The pod gets its reply even if this actor restarts meanwhile.
   ctx.run(
     async () => replyTo.tell(await rules.settled()),
     () => ({ type: 'told' }),
@@ -181,7 +181,7 @@ function refresh({ news, memory, rules }: PolicyState): void {
   }
 }
 
-/** Notes what changes, and sends the actor one message for it. */
+/** Watches the store, collects changes, and sends the actor one message for them. */
 function follow(
   { view, memory, ways }: PolicyOptions,
   news: News,
@@ -196,7 +196,7 @@ function follow(
   };
   const changed = ({ kind, key, object, previous }: ObjectChange): void => {
     if (kind === 'Pod') {
-      // With the same name it may be another pod, after a time in which this peer has heard nothing.
+      // After a gap in updates, the same name may belong to a different pod.
       const uids = new Set([previous, object].flatMap((pod) => pod?.metadata?.uid ?? []));
       const isHere = [object, previous].some((pod) => nodeOf(pod) === memory.node);
       if (!isHere && !hasSets(memory)) return;
@@ -231,7 +231,7 @@ type Change = ObjectChange['object'];
 const nodeOf = (pod: Change): string | undefined =>
   (pod as Stored<'Pod'> | undefined)?.spec?.nodeName;
 
-/** What rules depend on. */
+/** The fields of a pod that rules depend on. */
 const seenOfPod = (object: Change): unknown => {
   const pod = object as Stored<'Pod'> | undefined;
   return pod && [pod.metadata?.labels, nodeOf(pod), addressesOfPod(pod)];

@@ -1,4 +1,4 @@
-// Policies, pods and machines as the store has them now, in the form in which they are judged.
+// Reads policies, pods and nodes from the store, in the form that policy evaluation uses.
 
 import { lastingContainers } from '../../../kinds/pod/lasting-containers.ts';
 import { isPodTerminal } from '../../../kinds/pod/pod-status.ts';
@@ -13,12 +13,12 @@ import { trafficPolicyOf } from './network-policy-rules.ts';
 import type { TrafficPolicy } from './traffic-policy.ts';
 import type { NamedPort, Party, PodTraits } from './verdict.ts';
 
-/** Served by a definition, which users may replace or delete. */
+/** Served by a CRD, which users may replace or delete. */
 export const CLUSTER_POLICY: CustomKind = 'clusternetworkpolicies.policy.networking.k8s.io';
 
 type View = Pick<ObjectView, 'get' | 'list' | 'kinds'>;
 
-/** Remembers what each object says. Objects in the store never change: there are new ones instead. */
+/** Memoises `read` per object. Objects in the store are immutable: an update makes a new object. */
 function remembered<O extends object, P>(read: (object: O) => P): (object: O) => P {
   const known = new WeakMap<O, { readonly policy: P }>();
   return (object) => {
@@ -33,12 +33,12 @@ const ofCluster = remembered((policy: ClusterNetworkPolicy) => {
   try {
     return clusterPolicyOf(policy);
   } catch {
-    // A definition of others lets through what has another form altogether. That covers nobody.
+    // A third-party CRD may admit objects of a completely different shape. Such a policy selects no pods.
     return undefined;
   }
 });
 
-/** Those that decide before and behind the policies of namespaces, in their order. */
+/** The cluster policies, which are evaluated before or after the namespaced ones, in priority order. */
 export function policiesOfCluster(view: View): readonly TrafficPolicy[] {
   if (view.kinds().stored(CLUSTER_POLICY) === undefined) return [];
   const priority = ({ spec }: ClusterNetworkPolicy): number => spec?.priority ?? 0;
@@ -53,7 +53,7 @@ export const policiesOfNamespace = (view: View, namespace: string): readonly Tra
 export const labelsOfNamespace = (view: Pick<ObjectView, 'get'>, namespace: string): Labels =>
   view.get('Namespace', '', namespace)?.metadata?.labels ?? {};
 
-/** Undefined for a pod in the network of its machine, which is no pod to policies. */
+/** Undefined for a `hostNetwork` pod, which policies do not treat as a pod. */
 export function traitsOf(
   { metadata, spec }: Stored<'Pod'>,
   namespaceLabels: Labels,
@@ -69,7 +69,7 @@ export function traitsOf(
   return { uid, namespace, namespaceLabels, labels, ports };
 }
 
-/** None before it has started and after it has ended, when another pod may have them. */
+/** Empty before the pod has started, and after it has ended, when another pod may have its addresses. */
 export function addressesOfPod(pod: Stored<'Pod'>): readonly string[] {
   if (isPodTerminal(pod)) return [];
   const { podIP, podIPs = [] } = pod.status ?? {};
@@ -85,6 +85,6 @@ export function partyOfPod(view: View, pod: Stored<'Pod'>): Party {
   return { addresses, machine: node?.metadata?.labels ?? {} };
 }
 
-/** Sockets of both families write IPv4 addresses as `::ffff:10.0.0.1`. */
+/** Dual-stack sockets report IPv4 addresses as `::ffff:10.0.0.1`. */
 export const plainAddress = (text: string): Address | undefined =>
   parseAddress(text.replace(/^::ffff:(?=\d+\.)/i, ''));

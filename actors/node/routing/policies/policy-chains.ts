@@ -1,4 +1,4 @@
-// Writes the policies that cover a pod as chains for the kernel, which return what they allow. Pure.
+// Compiles the policies that select a pod into nftables chains, which `return` for allowed packets. Pure.
 
 import type { Family } from '../nftables/ruleset.ts';
 import { contentName, matchesOf } from './rule-matches.ts';
@@ -44,8 +44,8 @@ export const withoutRules = (policy: TrafficPolicy): CompiledPolicy => ({
 });
 
 /**
- * The chains for pods that these policies cover in this direction, the first one first. A second one holds what is left
- * to policies of namespaces and to the last tier, for rules that pass on.
+ * The chains for pods that these policies select in this direction, entry chain first. For `pass` rules, a second chain
+ * holds the namespace and baseline tiers.
  */
 export function chainsOf(
   policies: readonly CompiledPolicy[],

@@ -1,4 +1,5 @@
-// Decides about the connections that a peer forwards itself, since to the kernel those come from the machine.
+// Evaluates network policies for connections that the userspace proxy forwards, since the kernel sees those as coming
+// from the machine.
 
 import type { Stored } from '../../../kinds/kinds.ts';
 import { formatAddress } from '../../../values/cidr.ts';
@@ -22,7 +23,7 @@ interface PodPort {
   readonly protocol: string;
 }
 
-/** A place that is no pod, such as the API of a peer. */
+/** A destination that is not a pod, such as a peer's API server. */
 interface AddressPort {
   readonly address: string;
   readonly port: number;
@@ -30,7 +31,7 @@ interface AddressPort {
 }
 
 export interface PolicyJudge {
-  /** `from` is the client's address, at the machine of `node`: this one, if nothing is said. '' is in another zone. */
+  /** `from` is the client's address on the machine of `node`, which defaults to this one. '' means another zone. */
   readonly mayReach: (from: string, to: PodPort | AddressPort, node?: string) => boolean;
 }
 
@@ -39,10 +40,10 @@ type View = Pick<
   'get' | 'getByUid' | 'list' | 'listLeadingTo' | 'kinds' | 'podsOnNode'
 >;
 
-/** `own` is the name of this peer's Node. Without `pods`, a witness has none. */
+/** `own` is the name of this peer's Node. `pods` is absent on a witness, which has none. */
 export const createPolicyJudge = (view: View, own: string, pods?: RunningPods): PolicyJudge => ({
   mayReach: (from, to, node = own) => {
-    // A machine's own programs, and pods that are such, may always.
+    // Host processes and `hostNetwork` pods are always allowed.
     if (isOfMachine(view, from, node)) return true;
     const pod =
       'podUid' in to
@@ -56,16 +57,16 @@ export const createPolicyJudge = (view: View, own: string, pods?: RunningPods): 
       port: to.port,
       protocol: to.protocol,
     };
-    // The pod is gone, and whoever connects finds out.
+    // The pod is gone, so the connection will fail anyway.
     if (connection.to === undefined) return true;
     return refusalIn(view, connection as Connection) === undefined;
   },
 });
 
-/** A program that connects to a cluster address of its own machine has that address, too. */
+/** A host process that connects to a cluster IP has that IP as its source address, too. */
 function isOfMachine(view: View, from: string, node: string): boolean {
   const plain = plainAddress(from);
-  // Older peers do not say who it is.
+  // Older peers do not send the client's address.
   if (plain === undefined) return true;
   if (node === '') return false;
   const address = formatAddress(plain);
@@ -75,7 +76,7 @@ function isOfMachine(view: View, from: string, node: string): boolean {
   return addresses.some((own) => own.address === address);
 }
 
-/** Judges by all policies that cover one of the ends. */
+/** Evaluates all policies that select either end of the connection. */
 export function refusalIn(view: View, connection: Connection): Refusal | undefined {
   const namespaces = [connection.from, connection.to].flatMap(({ pod }) => pod?.namespace ?? []);
   if (namespaces.length === 0) return undefined;
@@ -91,7 +92,7 @@ function podHere(pods: RunningPods, from: string): Stored<'Pod'> | undefined {
   return address && pods.at(formatAddress(address));
 }
 
-/** On another machine, as far as the zone knows. */
+/** The pod with this address on another machine, according to the store. */
 function podAt(view: View, node: string, from: string): Stored<'Pod'> | undefined {
   const address = plainAddress(from);
   if (address === undefined) return undefined;
@@ -101,7 +102,7 @@ function podAt(view: View, node: string, from: string): Stored<'Pod'> | undefine
     .find((pod) => pod.spec?.hostNetwork !== true && addressesOfPod(pod).includes(text));
 }
 
-/** Which machine it is, if any, is looked up only if a policy asks. */
+/** The Node for the address, if any, is looked up only when a policy needs it. */
 export function partyAt(view: View, text: string): Party {
   const address = plainAddress(text);
   const isAt = ({ status }: Stored<'Node'>): boolean =>

@@ -45,7 +45,7 @@ export const namedPortKey = (name: string, protocol = ''): string => `${protocol
 const ALL_PODS: PodChoice = { namespaces: [], pods: [] };
 const ANY: Match = { text: '', sets: [] };
 
-/** A packet fits the rule if any of the matches fits. `covers` are the pods that the rule's policy selects. */
+/** A packet matches the rule if any of these matches does. `covers` are the pods that the rule's policy selects. */
 export function matchesOf(
   { ends, ports }: TrafficRule,
   direction: Direction,

@@ -1,5 +1,5 @@
-// Which pods run on this machine, and at which addresses: from the moment that they have one until nothing of them is left.
-// The zone knows that later, and forgets a pod that is deleted with force while it still runs.
+// Tracks the pods on this machine and their IPs, from address assignment until the pod is completely removed. The store
+// learns an address later, and forgets a force-deleted pod while it is still running.
 
 import type { Stored } from '../../../kinds/kinds.ts';
 import { isStaticUid } from '../../../kinds/pod/mirror-pod.ts';
@@ -7,16 +7,19 @@ import type { ObjectView } from '../../../objects/objects.ts';
 import { addressesOfPod } from './policies-in-view.ts';
 
 export interface RunningPods {
-  /** A pod has these addresses. Returns those that had one of them before: an address belongs to who got it last. */
+  /**
+   * Records a pod's addresses. Returns the pods that had one of them before: an address belongs to the pod that got it
+   * last.
+   */
   readonly started: (uid: string, addresses: readonly string[]) => readonly string[];
-  /** Nothing of the pod is left here. False when it was not known. */
+  /** Records that the pod is completely removed. Returns false if it was not known. */
   readonly ended: (uid: string) => boolean;
   readonly addressesOf: (pod: Stored<'Pod'>) => readonly string[];
-  /** Of a pod that runs here though the zone does not know it: it was deleted while this peer was down. */
+  /** The addresses of a pod that runs here but is not in the store, because it was deleted while this peer was down. */
   readonly unknownAddresses: (uid: string) => readonly string[];
-  /** Those that the zone has deleted, by uid. */
+  /** Pods that still run but were deleted from the store, by uid. */
   readonly leaving: ReadonlyMap<string, Stored<'Pod'>>;
-  /** Undefined for pods in the network of their machine, too. */
+  /** Also undefined for `hostNetwork` pods. */
   readonly at: (address: string) => Stored<'Pod'> | undefined;
   readonly close: () => void;
 }
@@ -26,7 +29,7 @@ export function createRunningPods(
   view: Pick<ObjectView, 'getByUid' | 'podsOnNode' | 'watch'>,
   node: string,
 ): RunningPods {
-  /** By uid. None for those that have ended: their status still has the addresses, which are free now. */
+  /** By uid. Empty for pods that have ended: their status still shows addresses that are free now. */
   const known = new Map<string, readonly string[]>();
   const leaving = new Map<string, Stored<'Pod'>>();
 
@@ -42,7 +45,7 @@ export function createRunningPods(
 
   const close = view.watch(['Pod'], ({ object, previous }) => {
     const uid = previous?.metadata?.uid;
-    // With the same name it may be another pod, after a time in which this peer has heard nothing.
+    // After a gap in updates, the same name may belong to a different pod.
     if (uid === undefined || uid === object?.metadata?.uid) return;
     if ((known.get(uid) ?? []).length > 0) leaving.set(uid, previous as Stored<'Pod'>);
     else known.delete(uid);
@@ -59,7 +62,7 @@ export function createRunningPods(
     },
     ended,
     unknownAddresses: (uid) =>
-      // The zone hears of static pods a little later.
+      // Static pods appear in the store a little later.
       leaving.has(uid) || isStaticUid(uid) || view.getByUid('Pod', uid) !== undefined
         ? []
         : (known.get(uid) ?? []),

@@ -1,4 +1,5 @@
-// Who is in the sets that policies name: pods and machines, by the addresses that this machine's kernel sees. Pure.
+// Computes the members of the nftables sets that policies refer to: pods and nodes, by the addresses that this
+// machine's kernel sees. Pure.
 
 import type { Stored } from '../../../kinds/kinds.ts';
 import { isPodTerminal } from '../../../kinds/pod/pod-status.ts';
@@ -21,17 +22,17 @@ export interface SeenFrom {
   readonly node: string;
   readonly view: ObjectView;
   readonly pods: Pick<RunningPods, 'addressesOf' | 'leaving' | 'unknownAddresses'>;
-  /** Whether packets of a pod elsewhere arrive with its own address. */
+  /** Whether packets from a pod on another node arrive with the pod's own address. */
   readonly isDirect: (node: string, address: string) => boolean;
 }
 
-/** People may write anything into a status, and this goes into the kernel's rules as it is. */
+/** Users may write anything into a status, and this goes into nftables rules verbatim. */
 const isOf = (family: Family, address: string): boolean =>
   family === 'ip' ? isIpv4(address) : isIpv6(address);
 
 /**
- * By which addresses the packets of a pod are known on this machine. A process of the machine has that of the machine,
- * and no packets of its own.
+ * The source addresses that a pod's packets have on this machine. A pod that runs as a host process uses the machine's
+ * address and has none of its own.
  */
 export function seenAddresses(seen: SeenFrom, pod: Stored<'Pod'>): readonly string[] {
   const { family, node, pods, isDirect } = seen;
@@ -43,7 +44,7 @@ export function seenAddresses(seen: SeenFrom, pod: Stored<'Pod'>): readonly stri
   return ofOwnPods(seen, pods.addressesOf(pod));
 }
 
-/** Those of pods here, and none of the machine itself. */
+/** The addresses of local pods, without the machine's own. */
 export function ofOwnPods(
   { family, node, view }: SeenFrom,
   addresses: readonly string[],

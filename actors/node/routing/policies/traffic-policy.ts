@@ -1,14 +1,15 @@
-// What policies come down to, whatever their kind: whom one covers, and what it lets in and out.
+// The common model of NetworkPolicy and ClusterNetworkPolicy: which pods a policy selects, and its ingress and egress
+// rules.
 
 import type { Cidr } from '../../../values/cidr.ts';
 import type { Selector } from '../../../kinds/values/label-selectors.ts';
 
-/** Seen from the pod that a policy covers. */
+/** From the point of view of the selected pod. */
 export type Direction = 'in' | 'out';
 
 export type Protocol = 'TCP' | 'UDP' | 'SCTP';
 
-/** Pods by their labels and those of their namespace. Pods in the network of their machine are never among them. */
+/** Selects pods by their labels and their namespace's labels. Never selects `hostNetwork` pods. */
 export interface PodChoice {
   /** The only namespace. Without it, all that `namespaces` selects. */
   readonly namespace?: string;
@@ -16,13 +17,13 @@ export interface PodChoice {
   readonly pods: Selector;
 }
 
-/** Who is at the other end of a connection. */
+/** The other end of a connection: a policy peer, in Kubernetes' terms. */
 export type End =
   | { readonly type: 'pods'; readonly choice: PodChoice }
   | { readonly type: 'range'; readonly range: Cidr; readonly except: readonly Cidr[] }
   | { readonly type: 'machines'; readonly nodes: Selector };
 
-/** Ports of the pod or machine that is connected to. A name means another number in each pod. */
+/** Destination ports. A named port may resolve to a different number in each pod. */
 export type PortMatch =
   | { readonly protocol: Protocol; readonly first: number; readonly last: number }
   | { readonly protocol: Protocol | undefined; readonly name: string };
@@ -30,19 +31,19 @@ export type PortMatch =
 export interface TrafficRule {
   /** `pass` leaves the decision to the next tier. */
   readonly action: 'allow' | 'refuse' | 'pass';
-  /** One of them must fit. */
+  /** At least one must match. */
   readonly ends: readonly End[] | 'all';
   readonly ports: readonly PortMatch[] | 'all';
 }
 
 /**
- * Tiers decide one after the other. In `admin` and `baseline` the first rule that fits decides. In `namespace` a pod
- * that a policy covers is closed but for what some policy allows.
+ * Tiers are evaluated in order. In `admin` and `baseline` the first matching rule decides. In `namespace` a selected
+ * pod is isolated except for what some policy allows.
  */
 export type Tier = 'admin' | 'namespace' | 'baseline';
 
 export interface TrafficPolicy {
-  /** As people name it, such as `networkpolicy shop/web`. */
+  /** The name shown to users, such as `networkpolicy shop/web`. */
   readonly name: string;
   readonly tier: Tier;
   readonly covers: PodChoice;

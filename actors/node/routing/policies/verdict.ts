@@ -1,4 +1,4 @@
-// Judges one connection by the policies of both of its ends. Pure.
+// Evaluates the network policies of both ends for one connection. Pure.
 
 import { cidrContains } from '../../../values/cidr.ts';
 import type { Address } from '../../../values/cidr.ts';
@@ -29,10 +29,10 @@ export interface PodTraits {
   readonly ports: readonly NamedPort[];
 }
 
-/** One end of a connection: a pod, a machine of the cluster, or somebody outside. */
+/** One end of a connection: a pod, a node of the cluster, or an external host. */
 export interface Party {
   readonly addresses: readonly Address[];
-  /** Absent for pods in the network of their machine. */
+  /** Absent for `hostNetwork` pods. */
   readonly pod?: PodTraits;
   /** The labels of the Node, if it is a machine. */
   readonly machine?: Labels | undefined;
@@ -48,7 +48,7 @@ export interface Connection {
 /** Why a connection is refused. */
 export interface Refusal {
   readonly direction: Direction;
-  /** The policies that have a part in it, by name. */
+  /** The names of the policies involved. */
   readonly policies: readonly string[];
 }
 
@@ -57,7 +57,7 @@ export const isChosen = (choice: PodChoice, pod: PodTraits): boolean =>
   matchesLabels(choice.namespaces, pod.namespaceLabels) &&
   matchesLabels(choice.pods, pod.labels);
 
-/** The policies that say something about this direction for the pod. */
+/** The policies that select the pod in this direction. */
 export const covering = (
   policies: readonly TrafficPolicy[],
   pod: PodTraits,
@@ -65,7 +65,7 @@ export const covering = (
 ): readonly TrafficPolicy[] =>
   policies.filter((policy) => policy[direction] !== undefined && isChosen(policy.covers, pod));
 
-/** `policies` are those of the cluster and of the pods' namespaces, in their order. Undefined lets it through. */
+/** `policies` are the cluster policies and those of the pods' namespaces, in order. Undefined means allowed. */
 export function refusalOf(
   policies: readonly TrafficPolicy[],
   connection: Connection,
@@ -89,7 +89,7 @@ function refusalAt(
     (ports === 'all' || ports.some((port) => isPort(port, connection)));
   const own = covering(policies, pod, direction);
   const of = (tier: Tier): readonly TrafficPolicy[] => own.filter((one) => one.tier === tier);
-  /** The first rule that fits, with the name of its policy. */
+  /** The first matching rule, with the name of its policy. */
   const first = (tier: Tier): { rule: TrafficRule; name: string } | undefined => {
     for (const policy of of(tier)) {
       const rule = policy[direction]!.find(fits);
@@ -129,7 +129,7 @@ function isAt(end: End, { pod, addresses, machine }: Party): boolean {
   }
 }
 
-/** Names are looked up in the pod that is connected to. */
+/** Named ports are resolved in the destination pod. */
 function isPort(match: PortMatch, { to, port, protocol }: Connection): boolean {
   if ('first' in match) {
     return match.protocol === protocol && match.first <= port && port <= match.last;

@@ -1,4 +1,4 @@
-// What Services have in this peer's tables from the start: maps of places and endpoints, and who is masqueraded.
+// The static nftables rules for Services: the maps of frontends and endpoints for DNAT, and masquerading.
 
 import type { Choosing, Family, PacketPart } from '../nftables/ruleset.ts';
 
@@ -7,7 +7,7 @@ const PROTOCOLS = ['tcp', 'udp', 'sctp'];
 const typeOf = (family: Family): string => (family === 'ip' ? 'ipv4_addr' : 'ipv6_addr');
 
 /**
- * One map for all protocols would not do: nft adds a condition on the protocol by itself, and another one in later
+ * One map for all protocols does not work: nft adds an implicit protocol match, and a different one in later
  * transactions.
  */
 function backends(family: Family, choosing: Choosing): Readonly<Record<string, string>> {
@@ -20,8 +20,8 @@ function backends(family: Family, choosing: Choosing): Readonly<Record<string, s
 }
 
 /**
- * Who may come to a load balancer's address. A set for each protocol: where one is part of a key with ranges, nft 1.0.6
- * has the kernel swap its single byte, which newer kernels refuse.
+ * The allowed source ranges of load balancer addresses. One set per protocol: if the protocol is part of a key with
+ * ranges, nft 1.0.6 has the kernel byte-swap its single byte, which newer kernels reject.
  */
 const sources = (address: string): Readonly<Record<string, string>> =>
   Object.fromEntries(
@@ -31,7 +31,7 @@ const sources = (address: string): Readonly<Record<string, string>> =>
     ]),
   );
 
-/** A client that hears no refusal asks again after a second, and the kernel chooses anew then. */
+/** If the refusal is dropped, the client retransmits after a second, and the kernel picks an endpoint again. */
 const withoutRefusal = (family: Family): string =>
   `tcp flags & rst == rst ct status & assured == 0 ct original ${family} daddr @retried drop`;
 
@@ -41,19 +41,20 @@ export const servicePart: PacketPart = {
     const place = `${address} . inet_proto . inet_service`;
     return {
       'map services': `type ${place} : verdict;`,
-      // For pods and programs of this machine, where others have to come to the right machine.
+      // Frontends for local pods and host processes, where external clients must connect to a machine that has an
+      // endpoint.
       'map near-services': `type ${place} : verdict;`,
       ...backends(family, choosing),
       ...sources(address),
-      // Pods that reach themselves through a Service.
+      // Hairpin: pods that reach themselves through a Service.
       'set itself': `type ${address} . ${address};`,
-      // Endpoints that are no pods.
+      // Endpoints that are not pods.
       'set strangers': `type ${address};`,
       'set service-ranges': `type ${address}; flags interval;`,
       'set pods-here': `type ${address};`,
-      // Places whose clients try another endpoint when one refuses them.
+      // Frontends whose clients are sent to another endpoint when one refuses the connection.
       'set retried': `type ${address};`,
-      // Protocols whose answers between pods on one bridge pass the machine by.
+      // Protocols whose replies between pods on one bridge bypass netfilter.
       'set short-ways': 'type inet_proto;',
     };
   },
@@ -67,8 +68,8 @@ export const servicePart: PacketPart = {
       `ct status dnat ${family} daddr @strangers masquerade`,
       `ct status dnat ct original ${family} daddr @service-ranges meta l4proto @short-ways meta iifkind "bridge" meta oifkind "bridge" masquerade`,
     ],
-    // Cluster addresses are local, so a program that listens at all addresses has these, too. Firewalls and policies
-    // know it by others.
+    // Cluster IPs are local addresses, so a host process that listens on a wildcard address would be reachable at them
+    // too, although firewalls and policies know it only by other addresses.
     'closed-to-programs': [
       'socket wildcard 1 meta l4proto tcp reject with tcp reset',
       'socket wildcard 1 reject',

@@ -1,4 +1,4 @@
-// The elements and chains that lead from one place of a Service to its endpoints. Pure.
+// The nftables elements and chains that DNAT one frontend of a Service to its endpoints. Pure.
 //
 //   services:      ADDRESS . tcp . PORT -> goto tcp-3         one of three, at random
 //   tcp-backends:  ADDRESS . PORT . 0 -> POD . PORT           and so for 1 and 2
@@ -16,11 +16,11 @@ export type Kept = Extract<PacketChange, { type: 'element' | 'chain' | 'set' }>;
 export interface PlaceRules {
   readonly kept: readonly Kept[];
   readonly place: Pick<Place, 'address' | 'port' | 'protocol'>;
-  /** Its endpoints as `ADDRESS PORT`, to find the flows to others. */
+  /** Its endpoints as `ADDRESS PORT`, to find conntrack entries that point elsewhere. */
   readonly targets: ReadonlySet<string>;
 }
 
-/** Before the name of a place that is only for pods and programs of this machine. */
+/** Prefixes the name of a frontend that is only for local pods and host processes. */
 export const NEAR = 'near ';
 
 /** A unique name. */
@@ -28,8 +28,8 @@ export const placeKey = ({ address, protocol, port, isNear }: Place): string =>
   `${isNear ? NEAR : ''}${address} . ${protocol.toLowerCase()} . ${port}`;
 
 /**
- * `front` is the port of the front at its address, if one is open, and `of` whose place it is. Undefined when nothing is
- * to be reached.
+ * `front` is the userspace proxy listener for the frontend, if one is open, and `of` is the frontend's owner. Undefined
+ * if there is nothing to route to.
  */
 export function placeRules(
   place: Place,
@@ -42,7 +42,7 @@ export function placeRules(
   if (targets.length === 0) return undefined;
   const { address, port, isNear, isSticky, staySeconds: seconds, sources } = place;
   const protocol = place.protocol.toLowerCase();
-  // Other places may need the same chains and addresses.
+  // Other frontends may need the same chains and addresses.
   const owned = of === undefined ? {} : { of };
   const { chain, kept } = isSticky
     ? stickyChoice(targets, { family, protocol, of: of ?? placeKey(place), seconds })
@@ -70,7 +70,8 @@ export function placeRules(
         key: `${address} . ${port} . ${source}`,
         ...owned,
       })),
-      // With a single one, or the same each time, nothing is better than an answer.
+      // With one endpoint, or with session affinity, a retry would reach the same endpoint, so a prompt refusal is
+      // better.
       ...(place.isRetried === true && unique.length > 1 && !isSticky && choosing === 'numbers'
         ? [{ type: 'element', in: 'retried', key: address } as const]
         : []),
@@ -82,7 +83,7 @@ export function placeRules(
   };
 }
 
-/** One chain serves all places with as many endpoints, which are elements of a map. */
+/** Random selection. One chain serves all frontends with the same number of endpoints, which are elements of a map. */
 function choiceByChance(
   { address, port, protocol: name, isNear }: Place,
   targets: readonly Target[],
@@ -104,7 +105,7 @@ function choiceByChance(
   return { chain, kept: [{ type: 'chain', name: chain, rules: [rule] }, ...slots] };
 }
 
-/** Lets only some come to a chain: clients from certain ranges, or those who mean this machine. */
+/** Restricts a chain to clients from certain source ranges, or to packets addressed to this machine. */
 function guardOf(
   family: Family,
   chain: string,

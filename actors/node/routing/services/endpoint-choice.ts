@@ -1,11 +1,12 @@
-// Which endpoints of a Service take connections: ready ones, else those that still serve while they end. Pure.
+// Selects the endpoints of a Service that get connections: ready ones, otherwise terminating ones that still serve.
+// Pure.
 
 export interface Candidate<E> {
   readonly endpoint: E;
   readonly node: string | undefined;
-  /** It ends, but still serves: taken only where no other is left. */
+  /** Terminating but still serving: used only if no other endpoint is left. */
   readonly isEnding: boolean;
-  /** For whom it is meant, as its slice says. */
+  /** The topology hints from its EndpointSlice. */
   readonly hints: Hints | undefined;
 }
 
@@ -14,7 +15,7 @@ export interface Hints {
   readonly zones: readonly string[];
 }
 
-/** This machine, and its zone as in `topology.kubernetes.io/zone`. */
+/** This machine's Node, and its topology zone. */
 export interface Here {
   readonly node: string;
   readonly zone?: string | undefined;
@@ -34,7 +35,10 @@ const endpoints = <E>(candidates: Candidates<E>): readonly E[] =>
 export const endpointsHere = <E>(candidates: Candidates<E>, here: Here): readonly E[] =>
   endpoints(atWork(candidates.filter(({ node }) => node === here.node)));
 
-/** Those that are meant for this machine, else for its zone, else all. One without hints makes them all worthless. */
+/**
+ * Topology-aware routing: the endpoints hinted for this node, else for its topology zone, else all. Hints are ignored
+ * if any endpoint has none.
+ */
 export function nearestEndpoints<E>(candidates: Candidates<E>, here: Here): readonly E[] {
   const all = atWork(candidates);
   if (all.some(({ hints }) => hints === undefined)) return endpoints(all);

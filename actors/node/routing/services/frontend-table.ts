@@ -1,28 +1,29 @@
-// Who has which place, and what the kernel keeps for all of them: a place is one owner's, others wait for it. Pure.
+// Tracks the owner of each frontend, and reference-counts the nftables objects that frontends share. A frontend has one
+// owner, and other claimants wait. Pure.
 
 import type { PacketChange } from '../nftables/ruleset.ts';
 import { NEAR } from './dnat-rules.ts';
 import type { Kept, PlaceRules } from './dnat-rules.ts';
 
 export interface PlaceBook {
-  /** Replaces all places of an owner. */
+  /** Replaces all frontends of an owner. */
   readonly put: (
     owner: string,
     places: ReadonlyMap<string, PlaceRules>,
   ) => {
     readonly changes: readonly PacketChange[];
-    /** Places where flows may be that lead to nobody, as `ADDRESS . PROTOCOL . PORT`. */
+    /** Frontends that may have stale conntrack entries, as `ADDRESS . PROTOCOL . PORT`. */
     readonly left: readonly string[];
   };
-  /** Where a place leads now, as `ADDRESS PORT`; undefined when it is nobody's. */
+  /** The current targets of a frontend, as `ADDRESS PORT`; undefined if it has no owner. */
   readonly targetsOf: (place: string) => ReadonlySet<string> | undefined;
 }
 
 export function createPlaceBook(): PlaceBook {
   const placesOf = new Map<string, ReadonlySet<string>>();
-  /** The first owner has the place. */
+  /** The first claimant owns the frontend. */
   const claims = new Map<string, Map<string, PlaceRules>>();
-  /** How many places need an element, a chain or a set. */
+  /** How many frontends need each element, chain or set. */
   const uses = new Map<string, number>();
 
   const swap = (
@@ -84,7 +85,7 @@ const removalOf = (kept: Kept): PacketChange =>
     ? { type: 'no-element', in: kept.in, key: kept.key }
     : { type: `no-${kept.type}`, name: kept.name };
 
-/** Clients that began before there was anybody behind the address are still led to nobody. */
+/** Flows that began while the address had no endpoints still go nowhere. */
 const isLeft = (old: PlaceRules | undefined, next: PlaceRules | undefined): boolean =>
   old === undefined
     ? next?.place.protocol !== 'TCP'

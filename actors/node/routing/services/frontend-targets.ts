@@ -1,4 +1,4 @@
-// Where the kernel leads the connections of a place: an address and port for each endpoint, or the front's. Pure.
+// The DNAT targets of a frontend: the address and port of each endpoint, or of the userspace proxy listener. Pure.
 
 import type { Family } from '../nftables/ruleset.ts';
 import type { Endpoint } from '../route-table.ts';
@@ -14,13 +14,13 @@ export interface Target extends FrontPlace {
   /** The same at every peer, whatever the order. */
   readonly identity: string;
   /**
-   * The set that its address is in. Pods may reach themselves, and strangers answer only if the machine asks in its own
-   * name. A front is in none.
+   * The set that its address is in: `itself` for pods, which may reach themselves, and `strangers` for other endpoints,
+   * whose replies come back only with masquerading. A proxy listener is in neither.
    */
   readonly among: 'itself' | 'strangers' | undefined;
 }
 
-/** One for each endpoint. `front` stands for all that the kernel does not reach. */
+/** One target per endpoint. `front`, the proxy listener, stands in for all endpoints that the kernel cannot reach. */
 export function targetsOf(
   { endpoints }: Place,
   family: Family,

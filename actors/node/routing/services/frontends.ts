@@ -1,4 +1,5 @@
-// Where a port of a Service is reached on this machine: at each address, with the endpoints for those who come there. Pure.
+// The frontends of a Service port on this machine: each address and port at which it is reached, with the endpoints for
+// clients there. Pure.
 
 import { isIpAddress, specialIpProblems } from '../../../values/ip-addresses.ts';
 import type { Family } from '../nftables/ruleset.ts';
@@ -11,27 +12,30 @@ export interface Place {
   readonly address: string;
   readonly port: number;
   readonly protocol: TransportProtocol;
-  /** Whether this is only for pods and programs of this machine. It goes before another place of the same address. */
+  /**
+   * Whether this is only for local pods and host processes. It takes precedence over another frontend with the same
+   * address.
+   */
   readonly isNear: boolean;
   readonly isSticky: boolean;
-  /** How long a client stays after its last connection began, if it does. */
+  /** The session affinity timeout, if the Service has affinity. */
   readonly staySeconds: number;
-  /** The ranges that may come here; all when there are none. */
+  /** The allowed source ranges; empty allows all. */
   readonly sources: readonly string[];
   readonly endpoints: readonly Endpoint[];
-  /** Whose front stands for the endpoints that the kernel does not reach. */
+  /** The side whose proxy listener stands in for the endpoints that the kernel cannot reach. */
   readonly side: Side;
-  /** Somebody named the address, so it only counts while it is one of this machine. */
+  /** A user specified the address, so it counts only while this machine has it. */
   readonly isNamed?: true;
-  /** Whoever is refused by one endpoint comes to another a second later. */
+  /** A client that one endpoint refuses is sent to another a second later. */
   readonly isRetried?: boolean;
 }
 
 export const familyOf = (address: string): Family => (address.includes(':') ? 'ip6' : 'ip');
 
 /**
- * `nodeAddresses` are those of this machine, at which node ports are. A Service does not get what `isKept`: the ports
- * by which peers and people reach a machine.
+ * `nodeAddresses` are this machine's addresses, for node ports. A Service never gets a port for which `isKept` is true:
+ * the ports by which peers and users reach the machine.
  */
 export function placesOf(
   route: Route,
@@ -49,7 +53,8 @@ export function placesOf(
     endpoints,
     side: 'inside',
   } as const;
-  // Whoever is refused hears nothing of it, and at other addresses that would hold for all ports of the machine.
+  // Only for cluster IPs: refusals are dropped per address, which at other addresses would affect all ports of the
+  // machine.
   const cluster = route.isRetried === true ? { ...inside, isRetried: true } : inside;
   const outer: readonly Pick<Place, 'address' | 'port' | 'sources'>[] = [
     ...outside.addresses.map((address) => ({ address, port, sources: [] })),
@@ -73,8 +78,8 @@ export function placesOf(
 }
 
 /**
- * Where connections go while a front is not open. Without any endpoint that is the Service's own port on this machine,
- * where no front listens: whoever comes is refused at once, to whatever address.
+ * The frontend to use while its proxy listener is not open. With no endpoints, the target is the Service's own port on
+ * this machine, where nothing listens, so clients are refused at once at every address.
  */
 export function withoutFront(
   { endpoints, outside, port }: Route,
@@ -85,7 +90,7 @@ export function withoutFront(
   return behind.length === 0 ? { address: clusterIP, port } : undefined;
 }
 
-/** The address at which the kernel reaches an endpoint; undefined where a front has to. */
+/** The address at which the kernel reaches an endpoint; undefined if it takes the userspace proxy. */
 export function directAddress(endpoint: Endpoint, family: Family): string | undefined {
   if ('podUid' in endpoint) {
     return endpoint.addresses?.find((address) => familyOf(address) === family);
@@ -96,8 +101,8 @@ export function directAddress(endpoint: Endpoint, family: Family): string | unde
 }
 
 /**
- * Whether a front stands for some of the endpoints. Where there are none it stands for those of other zones, which may
- * have some. What comes from outside for this machine's pods alone is refused then.
+ * Whether a proxy listener is needed for some of the endpoints. With no endpoints it serves those that other zones may
+ * have, except for external traffic under the policy `Local`, which is refused.
  */
 export function needsFront(route: Route, side: Side, family: Family): boolean {
   if (route.protocol === 'SCTP') return false;

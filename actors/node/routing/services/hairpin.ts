@@ -1,10 +1,10 @@
-// The command that lets pods on a bridge reach themselves, which packet rules cannot do. Pure.
+// The command that enables hairpin mode for a pod on a bridge, which nftables rules cannot do. Pure.
 
 /**
- * A bridge sends nothing back to the port that it came from, unless that is allowed. So a pod whose Service leads to
- * itself would hear nothing. Nothing happens where the pod is on no bridge. After a restart of the machine, the address
- * of a pod that is gone leads to the gateway, perhaps over a bridge with the machine's own link: a network that gets its
- * packets back breaks down. Ports that allow it already are left out, for each change starts a process.
+ * Without hairpin mode a bridge sends nothing back out of the port that it came in on, so a pod that a Service routes
+ * to itself would get no reply. Does nothing if the pod is not on a bridge. After a reboot, the address of a vanished
+ * pod is routed to the gateway, possibly over a bridge that has the machine's uplink, and hairpin mode there would
+ * break the network. Ports that are already in hairpin mode are skipped, since each change starts a process.
  */
 export const allowLoops = (address: string): string =>
   [

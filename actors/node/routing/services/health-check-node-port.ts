@@ -1,9 +1,10 @@
-// Answers load balancers that ask whether this machine has pods of a Service with the traffic policy `Local`.
+// Serves the `healthCheckNodePort`, at which load balancers ask whether this machine has pods of a Service with the
+// traffic policy `Local`.
 
 import type { Duplex } from 'node:stream';
 import type { Route } from '../route-table.ts';
 
-/** As the proxy of Kubernetes says it: 200 with ready pods here, else 503. Whatever is asked. */
+/** The same response as kube-proxy's, to any request: 200 if there are ready local pods, otherwise 503. */
 export function healthAnswer(route: Route | undefined): string {
   const localEndpoints = route?.outside.readyHere ?? 0;
   const service = { namespace: route?.namespace ?? '', name: route?.service ?? '' };
@@ -20,7 +21,7 @@ export function healthAnswer(route: Route | undefined): string {
 
 export function answerHealth(route: Route | undefined, connection: Duplex): void {
   connection.on('error', () => connection.destroy());
-  // Many only connect to see whether somebody listens.
+  // Many health checkers only connect, and send no request.
   connection.once('end', () => connection.end());
   connection.once('data', () => {
     connection.end(healthAnswer(route));

@@ -1,4 +1,4 @@
-// Keeps the places of Services and of pods' host ports in the kernel's rules, and ends flows that lead to nobody.
+// Syncs the frontends of Services and pods' host ports to nftables, and deletes stale conntrack entries.
 
 import type { ZoneNetwork } from '../../../objects/routing/zone-network.ts';
 import type { Choosing, Family, PacketChange, PacketRules } from '../nftables/ruleset.ts';
@@ -13,7 +13,9 @@ import type { Place } from './frontends.ts';
 import { endFlow, lookForFlows, strayFlows } from './stale-conntrack.ts';
 
 export interface KernelServices {
-  /** Replaces all places of an owner: a port of a Service, or a pod. `frontOf` gives the open front of a place. */
+  /**
+   * Replaces all frontends of an owner: a Service port or a pod. `frontOf` returns a frontend's open proxy listener.
+   */
   readonly put: (
     owner: string,
     places: readonly Place[],
@@ -22,13 +24,13 @@ export interface KernelServices {
   /** Adds or removes the address of a pod of this machine. */
   readonly putPod: (address: string, isHere: boolean) => void;
   /**
-   * For an actor that starts, perhaps not for the first time: it tells all that there is, and then calls what this
-   * returns. What it has not told goes.
+   * Starts a full resync, for an actor that starts or restarts. The actor puts everything, then calls the returned
+   * function, which removes whatever was not put.
    */
   readonly begin: () => () => void;
-  /** Whether the machine has it now. Where that cannot be found out, it counts as one. */
+  /** Whether the machine has this address now. True if that cannot be determined. */
   readonly isOwnAddress: (address: string) => Promise<boolean>;
-  /** Resolves when the kernel no longer leads to what was there before. */
+  /** Resolves when the kernel no longer routes to the previous targets. */
   readonly settled: () => Promise<unknown>;
 }
 
@@ -38,10 +40,10 @@ export interface KernelServicesOptions {
   readonly network: Pick<ZoneNetwork, 'services'>;
   /** Whether an address is in a range of Services, also in one that was added later. */
   readonly isService: (address: string) => boolean;
-  /** Whether the kernel does not see what goes from port to port of a bridge. */
+  /** Whether traffic between the ports of a bridge bypasses netfilter. */
   readonly hasShortWays: boolean;
   readonly choosing?: Choosing;
-  /** Whether another program leads to the Service with this address. Default: never. */
+  /** Whether another proxy handles the Service with this address. Default: never. */
   readonly isLedByOthers?: (address: string) => boolean;
 }
 
@@ -51,14 +53,14 @@ export function createKernelServices(options: KernelServicesOptions): KernelServ
   const { rules, shell, network, isService, hasShortWays, choosing, isLedByOthers } = options;
   const families = [...new Set(network.services.map(familyOf))];
   const books = new Map<Family, PlaceBook>(families.map((family) => [family, createPlaceBook()]));
-  /** Places to look at for stray flows. */
+  /** Frontends to check for stale conntrack entries. */
   let left = new Set<string>();
-  /** Owners and pods that the kernel knows, and those of them that were not told again. */
+  /** The owners and pods in the kernel's rules, and those not put again during a resync. */
   const [owners, pods] = [new Set<string>(), new Set<string>()];
   let [oldOwners, oldPods] = [new Set<string>(), new Set<string>()];
   for (const family of families) rules.change(family, fixedElements(family, network, hasShortWays));
 
-  /** Only after the rules have changed, or the same flow would begin anew. */
+  /** Only after the rules have changed, or the same conntrack entry would be created again. */
   const endFlows = async (): Promise<void> => {
     const written = await rules.settled();
     const places = left;
@@ -71,7 +73,7 @@ export function createKernelServices(options: KernelServicesOptions): KernelServ
       const printed = await shell.ask(lookForFlows(family, protocols));
       const strays = strayFlows(printed, ({ protocol, address, port }) => {
         const place = `${address} . ${protocol} . ${port}`;
-        // Services may also have gone while nobody looked.
+        // Services may also have been deleted unnoticed.
         const isOurs =
           places.has(place) || (isService(address) && isLedByOthers?.(address) !== true);
         return book.targetsOf(place) ?? (isOurs ? NOWHERE : undefined);
@@ -118,7 +120,7 @@ export function createKernelServices(options: KernelServicesOptions): KernelServ
       return () => {
         for (const owner of oldOwners) put(owner, [], () => undefined);
         for (const address of oldPods) putPod(address, false);
-        // Services and pods may have gone while this peer was away, in any part of its ranges.
+        // Services and pods anywhere in the ranges may have been deleted while this peer was down.
         leave(network.services.map((range) => `${range} . udp . 0`));
         tellKnown();
       };

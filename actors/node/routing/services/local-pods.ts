@@ -1,4 +1,4 @@
-// Leads the host ports of this machine's pods to them, and tells the kernel which pods are here.
+// Routes host ports to this machine's pods, and tells the kernel which pods are local.
 
 import type { Stored } from '../../../kinds/kinds.ts';
 import { canonicalAddress } from '../../../values/cidr.ts';
@@ -8,10 +8,10 @@ import type { TransportProtocol } from '../route-table.ts';
 import type { KernelServices } from './kernel-services.ts';
 import type { Place } from './frontends.ts';
 
-/** Pods in the machine's own network have none, nor those that have ended. */
+/** Undefined for `hostNetwork` pods and for pods that have ended. */
 function ownAddress({ spec, status }: Stored<'Pod'>): string | undefined {
   const hasEnded = status?.phase === 'Succeeded' || status?.phase === 'Failed';
-  // Only addresses may get into rules and commands, whoever has written the status.
+  // Only valid addresses may get into rules and commands, whoever wrote the status.
   const podIP = canonicalAddress(status?.podIP ?? '');
   const isOwn = spec?.hostNetwork !== true && !hasEnded && podIP !== undefined;
   return isOwn && specialIpProblems(podIP).length === 0 ? podIP : undefined;
@@ -49,9 +49,9 @@ export function hostPortPlaces(
 }
 
 /**
- * Tells the kernel of the pods here, and of their ports, but for what `isKept`: a pod that took the ports of the peer
- * would cut it off, and then do the same at the next machine. `stray` hears of ports at addresses that this machine does
- * not have. Call `refresh` when the answers of `isKept` change.
+ * Syncs the local pods and their host ports to the kernel, except ports for which `isKept` is true: a pod that took the
+ * peer's ports would cut it off, and then do the same on the next machine. `stray` is called for ports at addresses
+ * that this machine does not have. Call `refresh` when the results of `isKept` change.
  */
 export function followPodsHere(
   view: Pick<ObjectView, 'podsOnNode' | 'watch'>,
@@ -62,7 +62,7 @@ export function followPodsHere(
   stray: (pod: string, address: string) => void,
 ): { readonly refresh: () => void; readonly stop: () => void } {
   const addresses = new Map<string, string>();
-  /** By pod, the addresses that it named, and that were looked at. */
+  /** The host IPs of each pod that have been checked. */
   const named = new Map<string, ReadonlySet<string>>();
   const examine = (pod: Stored<'Pod'>, places: readonly Place[]): void => {
     const { uid = '', namespace, name } = pod.metadata ?? {};

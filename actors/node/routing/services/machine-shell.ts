@@ -1,7 +1,7 @@
-// The port for rare commands to the machine's network, besides its packet rules.
+// The port for occasional network commands on the machine, other than nftables.
 
 export interface MachineShell {
-  /** Does not wait. What fails is told in the log, once for each program that is missing. */
+  /** Does not wait. Failures are logged, a missing program only once. */
   readonly run: (commands: readonly string[]) => void;
   /** What a command prints; nothing when it cannot be run. */
   readonly ask: (command: string) => Promise<string>;

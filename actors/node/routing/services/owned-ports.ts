@@ -28,7 +28,7 @@ export interface PortOwnership {
   readonly ports?: PortWatch;
 }
 
-/** Nobody gets the ports of the peer, nor any of the cluster addresses, but for the Service that has it. */
+/** The peer's own ports are denied to all claimants, and a cluster IP to all but its Service. */
 const isDenied = (
   { ownPorts = [], isClusterAddress, ports }: PortOwnership,
   claimant: string,

@@ -1,4 +1,4 @@
-// Runs commands for the network in a kept shell, and tells once which programs are missing.
+// Runs network commands in a long-lived shell, and logs each missing program once.
 
 import type { Logger } from '../../../../runtime/index.ts';
 import type { NetworkLinks } from '../pod-network/network-links.ts';
@@ -18,7 +18,7 @@ export function createKeptShell(shell: NetworkLinks, log: Logger): MachineShell 
   };
   return {
     run: (commands) => {
-      // It would start once more.
+      // This would start the shell again.
       if (isClosed) return;
       void shell.run(commands).then((done) => done.ok || notice(done.error.message));
     },

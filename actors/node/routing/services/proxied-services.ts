@@ -1,12 +1,13 @@
-// Which Services and slices this machine leads connections to. Others are left to the program that their label names. Pure.
+// Selects the Services and EndpointSlices that this machine proxies. Others are left to the proxy that their
+// `service-proxy-name` label names. Pure.
 
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { slicesOfService } from '../../../objects/routing/service-slices.ts';
 
-/** Whoever leads to Services by a program of their own claims them by this. */
+/** Another service proxy claims Services with this label. */
 const PROXY_LABEL = 'service.kubernetes.io/service-proxy-name';
-/** Such slices only give names their addresses. */
+/** EndpointSlices with this label are only used for DNS. */
 const HEADLESS_LABEL = 'service.kubernetes.io/headless';
 
 export interface LedService {
@@ -14,7 +15,7 @@ export interface LedService {
   readonly slices: readonly Stored<'EndpointSlice'>[];
 }
 
-/** Undefined where there is no such Service, or another program leads to it. */
+/** Undefined if there is no such Service, or another proxy handles it. */
 export function ledService(
   view: Pick<ObjectView, 'get' | 'listSelected'>,
   namespace: string,
@@ -28,7 +29,7 @@ export function ledService(
   return { service, slices };
 }
 
-/** Whether another program leads to the Service with this cluster address. */
+/** Whether another proxy handles the Service with this cluster IP. */
 export const isLedByOthers = (view: Pick<ObjectView, 'listLeadingTo'>, address: string): boolean =>
   view.listLeadingTo('Service', { address }).some((service) => hasLabel(service, PROXY_LABEL));
 

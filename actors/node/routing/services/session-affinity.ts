@@ -1,4 +1,5 @@
-// How a client stays with its endpoint, also when others come: the kernel remembers it there for a time. Pure.
+// Session affinity in nftables: the kernel remembers each client's endpoint for a time, even when endpoints are added.
+// Pure.
 //
 //   stay-…   a client in the set clients-A -> at-A, one in clients-B -> at-B, a new one by a hash of its address, or by
 //            chance where clients shall be spread anew after a shorter time than usual
@@ -13,14 +14,14 @@ import { USUAL_STAY_SECONDS } from '../route-table.ts';
 import { textOf } from './frontend-targets.ts';
 import type { Target } from './frontend-targets.ts';
 
-/** Into how many parts new clients are divided: two for each endpoint, within these limits. */
+/** The number of hash buckets for new clients: two per endpoint, within these limits. */
 const PARTS = { least: 64, most: 512 };
 
 export interface StickyPlace {
   readonly family: Family;
-  /** In nft's words: `tcp`. */
+  /** In nft syntax: `tcp`. */
   readonly protocol: string;
-  /** Whose place it is. All its places have the same clients. */
+  /** The frontend's owner. All frontends of one owner share their affinity entries. */
   readonly of: string;
   /** How long a client is remembered after its last connection began. */
   readonly seconds: number;
@@ -28,7 +29,7 @@ export interface StickyPlace {
 
 export type StickyRule = Extract<PacketChange, { type: 'chain' | 'set' }>;
 
-/** The chain that chooses, and all that it needs with it. */
+/** The chain that selects the endpoint, and the chains and sets that it needs. */
 export function stickyChoice(
   targets: readonly Target[],
   place: StickyPlace,
@@ -49,7 +50,7 @@ interface Way {
 
 function wayTo(target: Target, { family, protocol, of, seconds }: StickyPlace): Way {
   const { among, identity, address, port } = target;
-  // A front has another port after each start of its peer, and its clients come back all the same.
+  // A proxy listener gets a new port at each start of its peer, and its clients must keep their affinity.
   const who = among === undefined ? 'front' : `${identity} ${port}`;
   const type = family === 'ip' ? 'ipv4_addr' : 'ipv6_addr';
   const clients = {
@@ -59,7 +60,7 @@ function wayTo(target: Target, { family, protocol, of, seconds }: StickyPlace): 
   } as const;
   const host = family === 'ip' ? address : `[${address}]`;
   const at = chainOf('at', [
-    // A rule of its own: where the set is full, the client is led all the same.
+    // A separate rule, so that the client is still routed if the set is full.
     `update @${clients.name} { ${family} saddr timeout ${seconds}s }`,
     `meta l4proto ${protocol} dnat ${family} to ${host}:${port}`,
   ]);
@@ -86,13 +87,16 @@ function firstChoice(
   return `${part} vmap { ${parts.join(', ')} }`;
 }
 
-/** Rendezvous hashing: when an endpoint goes, only its own parts move. What differs most stands first in the hash. */
+/**
+ * Rendezvous hashing: when an endpoint is removed, only its own buckets move. The most variable input comes first in
+ * the hash.
+ */
 const firstFor = (part: number, targets: readonly Target[]): Target =>
   targets
     .map((target) => ({ target, rank: hash32(`${part} ${target.identity}`) }))
     .reduce((best, next) => (next.rank < best.rank ? next : best)).target;
 
-/** Named by its content, so that places with the same rules share them. */
+/** Named by its content, so that frontends with the same rules share the chain. */
 const chainOf = (what: string, rules: readonly string[]): Way['at'] => ({
   type: 'chain',
   name: nameOf(what, rules),

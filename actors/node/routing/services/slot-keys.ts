@@ -1,32 +1,32 @@
-// By what the kernel finds one of several endpoints: slots in a map, each with an endpoint. Pure.
+// The map keys by which nftables picks one of several endpoints: each slot of the map holds an endpoint. Pure.
 //
 //   numbers   a number by chance
 //   clients   bits of the client's port, for an nft that knows no numbers in keys (before 1.0.3)
 
 import type { Choosing } from '../nftables/ruleset.ts';
 
-/** Where the slots for pods and programs of this machine begin. */
+/** The first slot for frontends of local pods and host processes. */
 const NEAR_FROM = 32_768;
-/** Of one place; the rest gets no connections here. */
+/** Per frontend; further endpoints get no connections from this machine. */
 export const ENDPOINTS_LIMIT = NEAR_FROM / 2;
-/** Chance has as many slots for each endpoint where it is in the client's port, so that all get nearly the same. */
+/** Slots per endpoint when the client's port is the source of randomness, so that traffic is spread almost evenly. */
 const SHARES = 8;
 
 export interface SlotKeys {
   /** The map that holds the slots. */
   readonly map: string;
-  /** What a rule looks up there, after the place. */
+  /** What a rule appends to the frontend to form the lookup key. */
   readonly lookup: string;
   readonly keyOf: (slot: number) => string;
 }
 
-/** How many slots a place needs where chance decides: the more endpoints, the more. */
+/** How many slots a frontend needs for random selection among this many endpoints. */
 export const slotsFor = (endpoints: number, choosing: Choosing): number =>
   choosing === 'numbers' || endpoints === 1
     ? endpoints
     : Math.min(ENDPOINTS_LIMIT, 2 ** Math.ceil(Math.log2(endpoints * SHARES)));
 
-/** `count` is a power of two where clients decide. */
+/** In the mode `clients`, `count` is a power of two. */
 export function slotKeys(
   choosing: Choosing,
   protocol: string,
@@ -39,7 +39,7 @@ export function slotKeys(
     const lookup = isNear ? `${how} offset ${from}` : how;
     return { map, lookup, keyOf: (slot) => String(from + slot) };
   }
-  // Many machines give out only even ports, or only odd ones.
+  // Many systems use only even, or only odd, ephemeral ports.
   const lookup = `(${protocol} sport & ${(count - 1) * 2}${isNear ? ` | ${from}` : ''})`;
   return { map, lookup, keyOf: (slot) => String(from + slot * 2) };
 }

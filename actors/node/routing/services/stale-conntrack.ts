@@ -1,4 +1,5 @@
-// Finds flows that the kernel still leads where a Service no longer is, or where nobody was when they began. Pure.
+// Finds stale conntrack entries: flows that still go to a removed endpoint, or that began when there was no endpoint.
+// Pure.
 //
 //   flow: udp 10.96.0.9 80 -> 10.244.1.2 8080          the place that was asked, and who answers
 
@@ -12,13 +13,13 @@ export interface Flow {
   readonly target: string;
 }
 
-/** TCP connections end by themselves, but not while nobody has answered. */
+/** TCP connections end by themselves, except those whose SYN is unanswered. */
 const UNANSWERED = '--state SYN_SENT';
 
 const FLOW =
   's/^\\([a-z]*\\) .*src=[^ ]* dst=\\([^ ]*\\) sport=[0-9]* dport=\\([0-9]*\\).* src=\\([^ ]*\\) dst=[^ ]* sport=\\([0-9]*\\) .*/\\1 \\2 \\3 \\4 \\5/p';
 
-/** Prints each way that flows take once, however many take it. */
+/** Prints each pair of frontend and target once, however many flows use it. */
 export const lookForFlows = (family: Family, protocols: Iterable<string>): string => {
   const lists = Array.from(protocols, (protocol) => {
     const state = protocol === 'tcp' ? ` ${UNANSWERED}` : '';
@@ -27,7 +28,7 @@ export const lookForFlows = (family: Family, protocols: Iterable<string>): strin
   return `{ ${lists.join('; ')}; } | sed -n '${FLOW}' | sort -u`;
 };
 
-/** `leadsTo` gives the targets of a place, as `ADDRESS PORT`; undefined for one that is no Service's. */
+/** `leadsTo` returns the targets of a frontend, as `ADDRESS PORT`; undefined if it belongs to no Service. */
 export function strayFlows(
   printed: string,
   leadsTo: (place: Omit<Flow, 'target'>) => ReadonlySet<string> | undefined,
@@ -38,7 +39,7 @@ export function strayFlows(
     const target = answering.join(' ');
     const targets = leadsTo({ protocol, address, port });
     if (targets === undefined || targets.has(target)) return [];
-    // Where nobody is now either, a new flow would be the same.
+    // If there is still no endpoint, a new flow would be the same.
     return targets.size === 0 && target === `${address} ${port}`
       ? []
       : [{ protocol, address, port, target }];

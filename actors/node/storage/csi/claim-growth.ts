@@ -1,4 +1,4 @@
-// Lets a driver grow the file system of a volume that has become larger, and writes that into its claim.
+// CSI volume expansion on the node: has the driver grow the file system, and records the new capacity in the claim.
 
 import { ok } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
@@ -12,7 +12,7 @@ import { capabilityOf } from './driver-request.ts';
 
 type Claim = Stored<'PersistentVolumeClaim'>;
 
-/** The resizer of the driver sets it when the node has to do the rest. */
+/** The driver's external resizer sets this condition when the node has to finish the expansion. */
 const PENDING = 'FileSystemResizePending';
 
 const isPending = ({ status }: Claim): boolean =>
@@ -32,7 +32,7 @@ export function grownClaim(claim: Claim, capacity: string): Claim {
   };
 }
 
-/** Does nothing unless the claim waits for this node. May be repeated. */
+/** Does nothing unless the claim is waiting for this node. Idempotent. */
 export async function growFileSystem(
   { view, write }: Pick<Objects, 'view' | 'write'>,
   asked: AskedVolume,

@@ -1,4 +1,4 @@
-// Finds the storage drivers of this machine by the sockets that they put into a directory.
+// Discovers this machine's CSI drivers by their sockets in the plugin registration directory.
 
 import { ok } from '../../../../runtime/index.ts';
 import type { Clock, Logger } from '../../../../runtime/index.ts';
@@ -7,7 +7,7 @@ import type { CsiDriver, CsiDrivers, DriverDirectories, DriverRegister } from '.
 import { openCsiSocket } from './csi-socket.ts';
 import { openSharedDirectories } from './shared-directories.ts';
 
-/** What storage drivers say in `PluginInfo.type`. */
+/** The `PluginInfo.type` of CSI drivers. */
 export const STORAGE_DRIVER = 'CSIPlugin';
 
 /** A driver that has just been started should answer at once. */
@@ -22,7 +22,7 @@ export interface CsiDirectory {
   readonly directories: DriverDirectories;
 }
 
-/** `directory` is the one for sockets. Volumes lie beside it, where drivers expect them. */
+/** `directory` is the registration directory. Volumes are in sibling directories, where drivers expect them. */
 export const openCsiDirectory = (directory: string, clock: Clock, log: Logger): CsiDirectory => ({
   directories: openSharedDirectories(directory),
   open: (register) =>

@@ -1,4 +1,4 @@
-// The port to storage drivers on this machine, as the Container Storage Interface describes them.
+// The port for the CSI (Container Storage Interface) drivers on this machine.
 
 import type { Result } from '../../../../runtime/index.ts';
 import type { Given } from '../../containers/cri/cri-client.ts';
@@ -8,21 +8,21 @@ export type CsiCallName = keyof CsiCalls;
 
 /**
  * Errors: not-found, invalid, unsupported (the driver lacks this call), overloaded, timeout, and unavailable. After the
- * last two it may be done nevertheless.
+ * last two, the call may still have taken effect.
  */
 export type CallDriver = <Name extends CsiCallName>(
   name: Name,
   request: Given<CsiCalls[Name]['request']>,
 ) => Promise<Result<CsiCalls[Name]['response']>>;
 
-/** What a driver says of this machine. */
+/** A driver's `NodeGetInfo` for this machine. */
 export interface DriverOnNode {
   readonly name: string;
   /** What the driver calls this machine. */
   readonly nodeId: string;
   /** The most volumes that this machine can have; 0 for no limit. */
   readonly volumeLimit: number;
-  /** Where the machine is, as labels. */
+  /** The machine's topology labels. */
   readonly topology: Readonly<Record<string, string>>;
 }
 
@@ -31,11 +31,13 @@ export interface CsiDriver extends DriverOnNode {
   readonly call: CallDriver;
 }
 
-/** Tells the zone which drivers this machine has. */
+/** Publishes this machine's drivers to the zone. */
 export interface DriverRegister {
-  /** A driver is there, and may be used once this resolves. Error: invalid, if it contradicts what the zone knows. */
+  /**
+   * Registers a driver, which may be used once this resolves. Error: invalid, if it conflicts with what the store has.
+   */
   readonly welcome: (driver: DriverOnNode) => Promise<Result<void>>;
-  /** Only these drivers are there. Asked each second, and writes only what is new. */
+  /** Deregisters all drivers but these. Called every second, and writes only changes. */
   readonly keepOnly: (names: readonly string[]) => Promise<Result<void>>;
 }
 

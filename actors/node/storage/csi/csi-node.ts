@@ -1,4 +1,4 @@
-// Tells the zone which storage drivers this node has: in its CSINode, and by labels that say where it is.
+// Publishes this node's CSI drivers in its CSINode, and their topology labels on its Node.
 
 import type { CSINodeDriver } from 'kubernetes-types/storage/v1.d.ts';
 import { failed, ok, randomUuid, SkeinError } from '../../../../runtime/index.ts';
@@ -32,9 +32,9 @@ export function createCsiNode({
 }: CsiNodeOptions): DriverRegister {
   const { view } = objects;
   let turn: Promise<unknown> = Promise.resolve();
-  /** In this run of the peer. */
+  /** The drivers registered in this run of the peer. */
   const welcomed = new Map<string, DriverOnNode>();
-  /** Both objects are written by several drivers, one after the other. */
+  /** Several drivers write both objects, so the writes are serialised. */
   const inTurn = (act: () => Promise<Result<void>>): Promise<Result<void>> => {
     const done = turn.then(act);
     turn = done.catch(() => undefined);
@@ -84,7 +84,7 @@ export function createCsiNode({
         const node = view.get('Node', '', nodeName);
         if (node === undefined) return ok(undefined);
         const drivers = names.flatMap((name) => welcomed.get(name) ?? []);
-        // Somebody may have deleted the Node of a living peer, which was made anew without them.
+        // The Node of a running peer may have been deleted and recreated without the labels.
         const [labels = []] = drivers
           .map((driver) => withLabels(node, driver))
           .flatMap((placed) => (placed.ok && placed.value.length > 0 ? [placed.value] : []));
@@ -93,7 +93,10 @@ export function createCsiNode({
   };
 }
 
-/** The labels by which volumes find the machines that reach them. Error: invalid, if one of them has another value. */
+/**
+ * Adds the topology labels by which volumes select the nodes that can reach them. Error: invalid, if a label already
+ * has another value.
+ */
 function withLabels(
   node: Stored<'Node'>,
   { name, topology }: DriverOnNode,

@@ -1,4 +1,4 @@
-// Calls a storage driver over its unix socket. Every call has a time limit.
+// Calls a CSI driver over its unix socket. Every call has a timeout.
 
 import { Client, credentials, status } from '@grpc/grpc-js';
 import type { ServiceError } from '@grpc/grpc-js';
@@ -10,7 +10,7 @@ import type { CallDriver } from './csi-driver.ts';
 import { CSI_CALLS, CSI_MESSAGES } from './messages.generated.ts';
 import type { CsiCalls } from './messages.generated.ts';
 
-/** Drivers count on it: they format and check disks meanwhile. */
+/** Drivers rely on a long timeout, since they format and check disks during a call. */
 const ANSWER_LIMIT_MS = 120_000;
 
 const root = protobuf.Root.fromJSON({ nested: CSI_MESSAGES });
@@ -55,7 +55,7 @@ export function openCsiSocket(path: string, limitMs = ANSWER_LIMIT_MS): CsiSocke
   };
 }
 
-/** By name: a peer loads the library only when it has a driver to call. */
+/** Keyed by name, because a peer loads the gRPC library only when it has a driver to call. */
 const CODES: Readonly<Record<string, SkeinError['code']>> = {
   NOT_FOUND: 'not-found',
   INVALID_ARGUMENT: 'invalid',

@@ -1,4 +1,4 @@
-// Brings volumes of storage drivers, in the steps that the Container Storage Interface demands.
+// Stages and publishes CSI volumes, in the steps that the Container Storage Interface specifies.
 //
 //   attached (by the zone) --> staged, once for this node --> published, for each pod
 //   the last pod ends: unpublished --> unstaged --> detached (by the zone)
@@ -70,7 +70,7 @@ export function createCsiVolumes(options: CsiVolumesOptions): VolumeBringer {
     return refuse('not-found', heldElsewhere(view, volume, nodeName) ?? waits);
   };
 
-  /** What a driver is told of a volume in each call that mounts something. */
+  /** The volume fields common to all CSI calls that mount something. */
   const requestFor = (asked: AskedVolume, driver: CsiDriver) => {
     const { csi } = asked.volume?.spec ?? {};
     const attachment = asked.volume && attachmentOf(asked.volume);
@@ -102,7 +102,7 @@ export function createCsiVolumes(options: CsiVolumesOptions): VolumeBringer {
     });
   };
 
-  /** With what the driver's CSIDriver asks for of the pod. */
+  /** Includes the pod information that the driver's CSIDriver object asks for. */
   const publicationFor = async (
     asked: AskedVolume,
     context: Texts,
@@ -175,7 +175,7 @@ export function createCsiVolumes(options: CsiVolumesOptions): VolumeBringer {
           handle: volumeHandle,
           volume: volume.metadata?.name ?? '',
           mode: volume.spec?.volumeMode === 'Block' ? 'block' : 'mount',
-          // After another attachment, what is mounted here leads nowhere.
+          // If the volume is attached again, existing mounts here are stale.
           attachment: attachment.value?.metadata?.uid ?? '',
           isHeld: String(isHeld),
         },
@@ -246,7 +246,7 @@ export function createCsiVolumes(options: CsiVolumesOptions): VolumeBringer {
     close: drivers.close,
   };
 
-  /** A volume that lives as long as its pod. */
+  /** An ephemeral inline volume, which lives as long as its pod. */
   function inlineVolume(
     { pod, name }: AskedVolume,
     { driver }: Pick<CSIVolumeSource, 'driver'>,

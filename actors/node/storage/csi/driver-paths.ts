@@ -1,4 +1,4 @@
-// Where volumes of drivers lie below the directory that they share with the node. Drivers know these paths. Pure.
+// The paths of CSI volumes under the directory that drivers share with the node. Drivers rely on these paths. Pure.
 
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
@@ -8,10 +8,10 @@ export const sha256 = (text: string): string => createHash('sha256').update(text
 
 const PLUGIN = 'plugins/kubernetes.io/csi';
 
-/** What drivers mount of the shared directory to reach these paths. */
+/** The subdirectories that drivers mount to reach these paths. */
 export const DRIVERS_PLACES: readonly string[] = ['pods', PLUGIN];
 
-/** Where a volume is mounted once for all pods. */
+/** The staging path, where a volume is mounted once for all pods. */
 export function stagePath(root: string, { details }: BroughtVolume): string {
   const { driver = '', handle = '', volume = '', mode } = details;
   return mode === 'block'
@@ -19,7 +19,7 @@ export function stagePath(root: string, { details }: BroughtVolume): string {
     : join(root, PLUGIN, driver, sha256(handle), 'globalmount');
 }
 
-/** Where one pod finds it: a directory, or a file that is the device. The driver makes it. */
+/** The target path for one pod: a directory, or a device file. The driver creates it. */
 export function podPath(root: string, { details }: BroughtVolume, podUid: string): string {
   const { volume = '', mode } = details;
   return mode === 'block'

@@ -1,4 +1,4 @@
-// What drivers are told of a volume: how it is used, and by whom. Pure.
+// Builds the fields of CSI requests: volume capability and pod information. Pure.
 
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { AskedVolume } from '../../../objects/storage/volume-attacher.ts';
@@ -55,8 +55,8 @@ export const podInfo = ({ pod, volume }: AskedVolume): Texts => ({
 });
 
 /**
- * Whether the pod's fsGroup gets the files, by the driver's `fsGroupPolicy`: `disk` for a file system on a disk, which
- * this machine alone has, and `elsewhere` for one whose server may not answer.
+ * Whether the pod's fsGroup is applied to the files, by the driver's `fsGroupPolicy`: `disk` for a file system on a
+ * disk that only this machine has, and `elsewhere` for one whose server may not answer.
  */
 export function groupPolicy(
   asked: AskedVolume,

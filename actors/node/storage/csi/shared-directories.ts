@@ -1,4 +1,4 @@
-// The directories that drivers share with this node. The peer never looks into what is mounted there.
+// The directories that CSI drivers share with this node. The peer never reads what is mounted there.
 
 import { chmodSync, mkdirSync } from 'node:fs';
 import { chmod, mkdir, rmdir, unlink } from 'node:fs/promises';
@@ -8,14 +8,14 @@ import { makePassage, PASSAGE } from '../../containers/volumes/disk/pod-director
 import type { DriverDirectories } from './csi-driver.ts';
 import { DRIVERS_PLACES } from './driver-paths.ts';
 
-/** What manifests of drivers call the directory for sockets. They expect the others beside it. */
+/** The name of the registration directory in drivers' manifests. They expect the other directories beside it. */
 const REGISTRY = 'plugins_registry';
 
-/** `registry` is the directory for sockets. Pods that run as processes reach their volumes through those beside it. */
+/** `registry` is the registration directory. Pods that run as processes reach their volumes through its siblings. */
 export function openSharedDirectories(registry: string): DriverDirectories {
   const root = dirname(registry);
   const places = DRIVERS_PLACES.map((place) => join(root, place));
-  // A running driver has these mounted. If one were made anew, the driver would still see the old one.
+  // A running driver has these mounted. If one were recreated, the driver would still see the old one.
   const isKept = (path: string): boolean =>
     places.some((place) => `${place}/`.startsWith(`${path}/`));
   if (basename(registry) === REGISTRY) for (const path of [registry, ...places]) makeEarly(path);
@@ -38,7 +38,7 @@ export function openSharedDirectories(registry: string): DriverDirectories {
         return ok(undefined);
       } catch (error) {
         const { code = '' } = error as NodeJS.ErrnoException;
-        // Others are in the directory above, or it is already gone.
+        // The parent directory has other entries, or is already gone.
         return ['ENOTEMPTY', 'EEXIST', 'ENOENT'].includes(code)
           ? ok(undefined)
           : failed(asSkeinError(error));
@@ -47,16 +47,16 @@ export function openSharedDirectories(registry: string): DriverDirectories {
   };
 }
 
-/** Drivers do not start without it. A peer that may not make it has no drivers of volumes either. */
+/** Drivers do not start without this directory. A peer that may not create it has no CSI drivers either. */
 function makeEarly(path: string): void {
   try {
     if (mkdirSync(path, { recursive: true, mode: PASSAGE }) !== undefined) chmodSync(path, PASSAGE);
   } catch {
-    // Whoever needs it hears the reason from `make`.
+    // `make` reports the error when the directory is needed.
   }
 }
 
-/** After a restart of the peer, a volume is mounted there already, and its server may not answer whoever looks. */
+/** After a restart of the peer a volume may already be mounted there, and a `stat` could hang on its server. */
 async function makeOne(path: string): Promise<void> {
   await makePassage(dirname(path));
   try {
@@ -68,7 +68,7 @@ async function makeOne(path: string): Promise<void> {
   await chmod(path, PASSAGE);
 }
 
-/** A mounted one is busy, and a directory with files is an error: nobody's data is removed. */
+/** Fails for a mount point and for a directory with files, so no data is ever removed. */
 async function removeOne(path: string): Promise<void> {
   try {
     await rmdir(path);

@@ -1,4 +1,4 @@
-// The state of replicated devices, as DRBD 8.4 tells it in /proc/drbd. Pure.
+// Parses the state of DRBD 8.4 devices from /proc/drbd. Pure.
 
 import { z } from 'zod';
 
@@ -12,7 +12,7 @@ const schema = z.object({
   /** UpToDate, Consistent, Outdated, Inconsistent, Failed, Diskless and others. */
   disk: z.string(),
   otherDisk: z.string(),
-  /** Whether all writes wait for a decision. */
+  /** Whether I/O is suspended, waiting for a fencing decision. */
   isFrozen: z.boolean(),
 });
 
@@ -20,7 +20,7 @@ export type Device = Readonly<z.infer<typeof schema>>;
 
 const LINE = /^ *(\d+): cs:(\w+) ro:(\w+)\/(\w+) ds:(\w+)\/(\w+) . (\S)/;
 
-/** By the number of the device. One that is not set up is left out. */
+/** By minor number. Unconfigured devices are left out. */
 export function parseDevices(text: string): ReadonlyMap<number, Device> {
   const devices = new Map<number, Device>();
   for (const line of text.split('\n')) {

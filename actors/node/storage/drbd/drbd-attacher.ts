@@ -1,4 +1,5 @@
-// Brings replicated volumes to this machine's pods: asks the keeper of copies to make one writable here, and mounted.
+// Attaches replicated volumes for this machine's pods: asks the replicas actor to promote the local replica and mount
+// it.
 
 import { ok } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
@@ -6,7 +7,7 @@ import { isReplicated, replicatedPath } from '../../../objects/storage/replicate
 import type { VolumeBringer } from '../../../objects/storage/volume-attacher.ts';
 import type { Wish } from './replica-state.ts';
 
-/** `ask` resolves once it is so. */
+/** `ask` resolves once the request is fulfilled. */
 export const createCopiesBringer = (
   ask: (volume: string, wish: Wish) => Promise<Result<void>>,
 ): VolumeBringer => ({

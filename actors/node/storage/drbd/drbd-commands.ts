@@ -1,18 +1,18 @@
-// The words of DRBD 8.4: names, numbers and options of its commands. Pure.
+// The resource names, minor numbers, ports and command options for DRBD 8.4. Pure.
 
 import type { CopyPlace } from './replica-devices.ts';
 import { REPLICATED_VOLUMES_LIMIT } from '../../../objects/storage/volume-replicas.ts';
 
-/** Other programs use low numbers. The program below knows ours. */
+/** Other programs use low minor numbers. `FENCE_PROGRAM` relies on ours. */
 const FIRST_MINOR = 500;
-/** Copies of the first volume talk over this port, those of the next one over the next. */
+/** The replication port of the first volume; each further volume uses the next port. */
 const FIRST_PORT = 17_800;
 
 type Numbered = Pick<CopyPlace, 'number'>;
 
 export const minorOf = ({ number }: Numbered): number => FIRST_MINOR + number;
 
-/** Undefined for a device of somebody else. */
+/** Undefined for a device that is not Skein's. */
 export function numberOf(minor: number): number | undefined {
   const number = minor - FIRST_MINOR;
   return number >= 0 && number < REPLICATED_VOLUMES_LIMIT ? number : undefined;
@@ -20,16 +20,19 @@ export function numberOf(minor: number): number | undefined {
 
 export const resourceOf = ({ number }: Numbered): string => `skein-${number}`;
 
-/** Ends the name of the file beside the program that allows a resource to go on alone. */
+/**
+ * The suffix of the marker file, beside the fence handler, that allows a resource to continue without the other
+ * replica.
+ */
 export const ALLOWED = '.alone';
-/** Ends the name of the file with the size that a copy had before it began to grow. */
+/** The suffix of the file that records a replica's size before it began to grow. */
 export const GROWING = '.grows';
 
 /**
- * Called by the kernel, which waits for its end: may a copy that has lost the other one go on? 7 says yes. The peer
- * allows it for moments in which the log has decided so. If it is killed in one of them, that ends after a minute.
- * Writes that stop are seen by the peer itself. The kernel tells of other events, too, and gives up what it does if the
- * answer is not 0.
+ * DRBD's `fence-peer` handler. The kernel calls it, and waits, to ask whether a replica that has lost the other one may
+ * continue; exit code 7 means yes. The peer allows that only briefly, after the Raft log has decided so. If the peer is
+ * killed meanwhile, the permission expires after a minute. The peer detects suspended I/O itself. The kernel calls the
+ * handler for other events too, and aborts the operation unless it exits with 0.
  */
 export const FENCE_PROGRAM = `#!/bin/sh
 # The kernel asks whether a copy may go on alone. Only Skein's volumes are answered here.
@@ -43,7 +46,7 @@ esac
 exit 0
 `;
 
-/** DRBD keeps its own notes at the end of the file: a bit for each 4 KiB, and a log. */
+/** DRBD stores its metadata at the end of the file: a bitmap with one bit per 4 KiB, and an activity log. */
 export function fileBytes(sizeBytes: number): number {
   const mebibyte = 2 ** 20;
   const notes = Math.ceil(sizeBytes / 32_768) + mebibyte;
@@ -62,8 +65,8 @@ export const otherAddressIn = (shown: string): string | undefined =>
 export const DISK_OPTIONS: readonly string[] = [
   '--fencing=resource-and-stonith',
   '--on-io-error=detach',
-  // While a pod writes, DRBD would let a copy catch up at 250 KB a second, and the data would be on one machine for hours.
-  // This leaves the pod most of a line of one gigabit.
+  // While a pod writes, DRBD would throttle a resync to 250 KB/s, and the data would be on only one machine for hours.
+  // This rate still leaves the pod most of a gigabit link.
   '--c-min-rate=20M',
   '--resync-rate=20M',
   '--c-fill-target=1M',

@@ -1,4 +1,5 @@
-// The message that lets a copy connect to the other one. It has their secret, which words of a program would show to everybody on the machine. Pure.
+// Builds the netlink message that connects a DRBD replica to the other one. It contains the shared secret, which
+// command-line arguments would expose to every user of the machine. Pure.
 //
 // DRBD is configured by netlink messages, and its own program takes the secret only as a word. So this one is made here,
 // and a few lines of Perl pass it on.
@@ -8,7 +9,7 @@ import type { CopyPlace } from './replica-devices.ts';
 import type { CopyStep } from './replica-steps.ts';
 import { portOf, resourceOf } from './drbd-commands.ts';
 
-/** The kernel's numbers for the command, and for groups of fields. */
+/** The kernel's numbers for the command and for the attribute groups. */
 const CONNECT = 10;
 const GROUP = 1 << 15;
 const CONTEXT = 2 | GROUP;
@@ -16,7 +17,7 @@ const SETTINGS = 5 | GROUP;
 /** Fields with this bit must not be ignored by a kernel that does not know them. */
 const MANDATORY = 1 << 14;
 
-/** Numbers as this machine has them in memory. All that can have copies begin with the lowest byte. */
+/** Netlink uses host byte order, and all machines that can hold replicas are little-endian. */
 const number32 = (value: number): Buffer => {
   const bytes = Buffer.alloc(4);
   bytes.writeUInt32LE(value);
@@ -37,7 +38,7 @@ const setting = (type: number, value: number | string): Buffer =>
     typeof value === 'number' ? number32(value) : Buffer.from(`${value}\0`, 'latin1'),
   );
 
-/** As sockets have it: IPv4 is family 2, and IPv6 is 10. */
+/** A `sockaddr`: IPv4 is family 2, and IPv6 is 10. */
 function socketAddress(text: string, port: number): Buffer {
   const bytes = parseAddress(text)?.toByteArray() ?? [];
   const isShort = bytes.length === 4;
@@ -48,7 +49,7 @@ function socketAddress(text: string, port: number): Buffer {
   return address;
 }
 
-/** The content of the message, behind the header that names the family. */
+/** The payload of the message, after the netlink header that names the family. */
 export function connectMessage(
   place: CopyPlace,
   address: string,
@@ -56,7 +57,7 @@ export function connectMessage(
 ): Buffer {
   const port = portOf(place);
   return Buffer.concat([
-    // Command and version, then the device, which the connection has none of.
+    // Command and version, then the minor number, which a connection does not have.
     Buffer.from([CONNECT, 1, 0, 0]),
     number32(0xffff_ffff),
     number32(0),
@@ -73,13 +74,13 @@ export function connectMessage(
       Buffer.concat([
         setting(1, place.secret),
         setting(2, 'sha256'),
-        // Protocol C: a write is done when both copies have it.
+        // Protocol C: a write completes when both replicas have it.
         setting(6, 3),
-        // A machine that says nothing is noticed after two seconds.
+        // An unresponsive machine is detected after two seconds.
         setting(8, 20),
         setting(9, 1),
         setting(10, 5),
-        // What is newer here is thrown away.
+        // `discard-my-data`: local changes are discarded.
         ...(isBehind ? [field(25 | MANDATORY, Buffer.of(1))] : []),
       ]),
     ),
@@ -87,8 +88,8 @@ export function connectMessage(
 }
 
 /**
- * For `perl -e`: sends what it reads to the kernel's family `drbd`, and ends with what the kernel says if that is none
- * of its words for "done".
+ * For `perl -e`: sends its input to the netlink family `drbd`, and fails with the kernel's code unless that is one of
+ * the success codes.
  */
 export const SEND_PROGRAM = `
 use strict;

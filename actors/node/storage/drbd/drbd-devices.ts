@@ -1,4 +1,4 @@
-// Adapter: copies as files of this machine, under devices of DRBD 8.4, which the kernel and drbd-utils of Debian bring.
+// Adapter: stores volume replicas as files under DRBD 8.4 devices, using Debian's kernel module and drbd-utils.
 //
 //   file <- loop device <- /dev/drbdN <- ext4 <- pods
 //
@@ -43,27 +43,27 @@ import { runLimited } from './limited-program.ts';
 
 const STATE = '/proc/drbd';
 const HELPER_PARAMETER = '/sys/module/drbd/parameters/usermode_helper';
-/** The kernel keeps no longer path. */
+/** The longest handler path that the kernel accepts. */
 const HELPER_LIMIT = 79;
-/** What DRBD says where there is nothing to take down. */
+/** DRBD's error code when there is no resource to take down. */
 const UNKNOWN_RESOURCE = '(158)';
 const PERL_PLACES = ['/usr/bin/perl', '/usr/local/bin/perl'];
 const SETUP_PLACES = ['/lib/drbd/drbdsetup-84', '/usr/lib/drbd/drbdsetup-84'];
-/** To make a file system, to let it grow, or to mount it after a power failure. Large volumes take long. */
+/** The timeout to create or grow a file system, or to mount it after a power failure. Large volumes take long. */
 const FORMAT_MS = 50_000;
 const CONNECT_MS = 12_000;
 
 const NOTHING: Promise<Result<unknown>> = Promise.resolve(ok(undefined));
 
 export interface DrbdPlaces {
-  /** For the files; on the disk for volumes. */
+  /** The directory for the backing files, on the disk for volumes. */
   readonly directory: string;
   readonly address: string;
 }
 
 export function createDrbdDevices({ directory, address }: DrbdPlaces): CopyDevices {
   const helper = join(directory, 'fence-peer');
-  /** What devices connect to, as far as this run has looked or decided. */
+  /** The address that each device connects to, as far as this run has read or set it. */
   const connections = new Map<number, string>();
   let isClaimed = false;
 
@@ -71,7 +71,7 @@ export function createDrbdDevices({ directory, address }: DrbdPlaces): CopyDevic
     run(SETUP_PLACES.find(existsSync) ?? SETUP_PLACES[0]!, ...words);
   const fileOf = ({ number, volume }: CopyPlace, id: string): string =>
     join(directory, `${number}.${id}.${volume}`);
-  /** Has the size of a copy before it began to grow. */
+  /** The file that records a replica's size before it began to grow. */
   const growing = (place: CopyPlace): string => join(directory, `${resourceOf(place)}${GROWING}`);
   const filesOf = ({ volume }: CopyPlace): readonly string[] =>
     copyFiles(directory).flatMap((one) => (one.volume === volume ? [one.path] : []));
@@ -86,14 +86,14 @@ export function createDrbdDevices({ directory, address }: DrbdPlaces): CopyDevic
     const to = connections.get(place.number) ?? (await connectionOf(place));
     connections.delete(place.number);
     if (to === undefined) return ok(undefined);
-    // Without force, the copy that is left agrees to be outdated, and could never take over.
+    // Without `--force`, the remaining replica agrees to become Outdated, and could never take over.
     return setup('disconnect', endpoint(address, place), endpoint(to, place), '--force');
   };
   const connectionOf = async (place: Pick<CopyPlace, 'number'>): Promise<string | undefined> => {
     const shown = await setup('show', resourceOf(place));
     return shown.ok ? otherAddressIn(shown.value) : undefined;
   };
-  /** The kernel asks the helper whether this copy may go on alone; the log has said so. */
+  /** The kernel asks the fence handler whether this replica may continue alone, which the Raft log has allowed. */
   const aloneAllowed = async (place: CopyPlace, act: () => Promise<Result<unknown>>) => {
     const allowed = join(directory, `${resourceOf(place)}${ALLOWED}`);
     await writeFile(allowed, '');
@@ -103,7 +103,7 @@ export function createDrbdDevices({ directory, address }: DrbdPlaces): CopyDevic
       await rm(allowed, { force: true });
     }
   };
-  /** A run that was killed may have left some, and the log may have gone on since. */
+  /** A killed run may have left permission files that later decisions in the Raft log have overtaken. */
   const forgetAllowed = async (): Promise<void> => {
     const left = readdirSync(directory).filter((name) => name.endsWith(ALLOWED));
     for (const name of left) await rm(join(directory, name), { force: true });
@@ -112,8 +112,8 @@ export function createDrbdDevices({ directory, address }: DrbdPlaces): CopyDevic
     (await isMounted(volume)) ? run('umount', mountOf(volume)) : ok(undefined);
 
   /**
-   * DRBD keeps its notes at the end of the file, and moves them when the device grows. If the machine went off just
-   * before that, they are where the end was.
+   * DRBD stores its metadata at the end of the file, and moves it when the device grows. If the machine lost power just
+   * before the move, the metadata is still at the old end.
    */
   const findNotes = async (place: CopyPlace, file: string): Promise<Result<unknown>> => {
     const before = growing(place);
@@ -147,7 +147,7 @@ export function createDrbdDevices({ directory, address }: DrbdPlaces): CopyDevic
 
   const remove = (place: CopyPlace): Promise<Result<unknown>> => {
     const files = copyFiles(directory).filter(({ number }) => number === place.number);
-    // After a long absence of this machine, the device may be that of a newer volume.
+    // If this machine was down for long, the device number may now belong to a newer volume.
     const isOurs = files.every(({ volume }) => volume === place.volume);
     return inOrder(
       () => unmount(place),
@@ -158,7 +158,7 @@ export function createDrbdDevices({ directory, address }: DrbdPlaces): CopyDevic
   };
 
   const make = async (place: CopyPlace, id: string): Promise<Result<unknown>> => {
-    // If it is not finished, the next look finds a copy that nobody wants.
+    // If this is interrupted, the next reconcile finds an unwanted replica.
     const begun = fileOf(place, 'begun');
     const made = await inOrder(
       () => remove(place),
@@ -177,7 +177,7 @@ export function createDrbdDevices({ directory, address }: DrbdPlaces): CopyDevic
     return made;
   };
 
-  /** The file that another volume has here, as it is at one moment. Both share what neither of them changes. */
+  /** Makes a point-in-time reflink copy of another volume's local file. The two files share unchanged blocks. */
   const clone = async (place: CopyPlace, id: string, from: string): Promise<Result<unknown>> => {
     const [source] = copyFiles(directory).filter(({ volume }) => volume === from);
     if (source === undefined) {
@@ -186,7 +186,7 @@ export function createDrbdDevices({ directory, address }: DrbdPlaces): CopyDevic
     const begun = fileOf(place, 'begun');
     const done = await inOrder(
       () => remove(place),
-      // What programs have written, but the kernel still keeps in memory, belongs to it.
+      // The clone must include writes that are still in the page cache.
       async () =>
         (await isMounted(from)) ? run('sync', '-f', mountOf(from)) : run('sync', source.path),
       () => run('cp', '--reflink=always', source.path, begun),
@@ -196,7 +196,7 @@ export function createDrbdDevices({ directory, address }: DrbdPlaces): CopyDevic
     return done;
   };
 
-  /** Both machines do this, and the device is as large as the smaller copy. */
+  /** Both machines do this, and the device is as large as the smaller replica. */
   const enlarge = async (
     place: CopyPlace,
     id: string,
@@ -204,11 +204,11 @@ export function createDrbdDevices({ directory, address }: DrbdPlaces): CopyDevic
   ): Promise<Result<unknown>> => {
     const file = fileOf(place, id);
     const before = growing(place);
-    // If it was begun before, that size counts.
+    // If an earlier attempt recorded a size, keep that one.
     if (!existsSync(before)) await writeFile(before, String(statSync(file).size), { flush: true });
     const done = await inOrder(
       () => resizeFile(file, Math.max(fileBytes(sizeBytes), statSync(file).size)),
-      // Nothing of the new part was written yet, so it need not be the same on both.
+      // The new area has not been written yet, so it needs no resync.
       () => setup('resize', String(minorOf(place)), '--assume-clean'),
     );
     if (done.ok) await rm(before);
@@ -232,7 +232,7 @@ export function createDrbdDevices({ directory, address }: DrbdPlaces): CopyDevic
     const device = parseDevices(await readFile(STATE, 'latin1')).get(minorOf(place));
     const marked = await inOrder(
       () => disconnect(place),
-      // Each time it becomes writable without the other copy, it counts as newer than that.
+      // Each promotion without the other replica marks this replica's data as the newer.
       () => (step.isOnly ? aloneAllowed(place, () => setup('primary', minor)) : NOTHING),
       () => (step.isOnly && device?.role !== 'Primary' ? setup('secondary', minor) : NOTHING),
     );
@@ -275,7 +275,7 @@ export function createDrbdDevices({ directory, address }: DrbdPlaces): CopyDevic
       case 'cut-off':
         await disconnect(place);
         await setup('detach', minor, '--force');
-        // What waits to be written fails now, and whoever waited for it can end.
+        // Suspended writes fail now, so that the processes blocked on them can exit.
         await setup('resume-io', minor);
         return inOrder(
           () => unmount(place),
@@ -294,10 +294,10 @@ export function createDrbdDevices({ directory, address }: DrbdPlaces): CopyDevic
           async () => {
             const words = ['-t', 'ext4', '-o', 'errors=remount-ro', device, mount];
             const done = await runLimited('mount', words, FORMAT_MS);
-            // Its program may have been given up before the kernel was done.
+            // The command may have timed out before the kernel finished.
             return (await isMounted(place.volume)) ? ok(undefined) : done;
           },
-          // Beside `lost+found`, which databases do not like in their directory.
+          // A subdirectory, because databases dislike `lost+found` in their data directory.
           () => run('mkdir', '-p', '-m', '777', replicatedPath(place.volume)),
         );
       case 'unmount':
@@ -381,7 +381,10 @@ export function createDrbdDevices({ directory, address }: DrbdPlaces): CopyDevic
   };
 }
 
-/** Devices and ports belong to the machine, so one of its peers has them. The claim ends with the process. */
+/**
+ * DRBD devices and ports are machine-wide, so only one peer on a machine may manage them. The lock is released when the
+ * process exits.
+ */
 function claimMachine(): Promise<boolean> {
   const claim = createServer((socket) => socket.destroy());
   return new Promise((resolve) => {

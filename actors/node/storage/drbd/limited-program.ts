@@ -1,16 +1,15 @@
-// Runs programs of the machine for a limited time. One that waits for a device cannot be killed, so nobody waits for its end.
+// Runs a program with a timeout. A process blocked on a device cannot be killed, so its exit is not awaited.
 
 import { spawn } from 'node:child_process';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 
-/** Not every peer is started with those for administrators. */
+/** A peer's own PATH may lack the sbin directories. */
 const PROGRAM_PLACES = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 const SAID_LIMIT = 4_096;
 
 /**
- * Resolves with its output. The message of an error has the last words of the program. `input` is for what nobody else
- * may see.
+ * Resolves with the program's output. An error's message has the end of the output. `input` goes to stdin, for secrets.
  */
 export function runLimited(
   program: string,
@@ -21,7 +20,7 @@ export function runLimited(
   return new Promise((resolve) => {
     const env = { ...process.env, PATH: PROGRAM_PLACES, LC_ALL: 'C' };
     const child = spawn(program, words, { env });
-    // It may end before it has read all.
+    // The program may exit before it has read all input.
     child.stdin.on('error', () => undefined).end(input);
     let out = '';
     let wrong = '';

@@ -1,4 +1,4 @@
-// Says on this peer's Node whether its machine can keep copies, and if not, what it lacks.
+// Publishes on this peer's Node whether its machine can hold DRBD volume replicas, and if not, what it lacks.
 
 import { failed, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
@@ -10,13 +10,13 @@ import {
 } from '../../../objects/storage/replicated-volumes.ts';
 
 export interface Ability {
-  /** Undefined when nothing is. */
+  /** Undefined if nothing is missing. */
   readonly missing: string | undefined;
-  /** Whether it makes copies of data at one moment. */
+  /** Whether it can make point-in-time clones. */
   readonly canClone: boolean;
 }
 
-/** Writes only what is new. */
+/** Writes only if something has changed. */
 export async function tellAbility(
   { node, objects, address }: { node: string; objects: Objects; address: string },
   { missing, canClone }: Ability,

@@ -1,23 +1,23 @@
-// The port to what keeps the copies of replicated volumes on this machine.
+// The port for the devices that hold volume replicas on this machine.
 
 import type { Result } from '../../../../runtime/index.ts';
 import type { CopyStep } from './replica-steps.ts';
 import type { Device } from './device.ts';
 
-/** What a volume is on this machine. */
+/** Identifies a volume's replica on this machine. */
 export interface CopyPlace {
   readonly volume: string;
-  /** The device and the port follow from it. */
+  /** The device's minor number and the port are derived from it. */
   readonly number: number;
   readonly sizeBytes: number;
-  /** Whoever connects proves that he knows it. */
+  /** The shared secret with which the replicas authenticate each other. */
   readonly secret: string;
 }
 
 /** The steps that touch the machine. */
 export type DeviceStep = Exclude<CopyStep, { type: 'rest' | 'decide' }>;
 
-/** All that this machine has of replicated volumes. */
+/** The state of all volume replicas on this machine. */
 export interface MachineCopies {
   readonly files: readonly {
     readonly volume: string;
@@ -27,19 +27,19 @@ export interface MachineCopies {
   readonly devices: ReadonlyMap<number, Device>;
   /** The addresses that devices connect to. */
   readonly connections: ReadonlyMap<number, string>;
-  /** The names of volumes. */
+  /** The names of the mounted volumes. */
   readonly mounted: ReadonlySet<string>;
 }
 
 export interface CopyDevices {
-  /** The address at which other machines reach copies here. */
+  /** The address at which other machines reach this machine's replicas. */
   readonly address: string;
-  /** What this machine lacks, with what to do about it; undefined when it can keep copies. */
+  /** What this machine lacks, with a remedy; undefined if it can hold replicas. */
   readonly missing: () => Promise<string | undefined>;
-  /** Whether it can make a copy of a volume's data at one moment. Asked only if nothing is missing. */
+  /** Whether it can make a point-in-time clone of a volume. Called only if nothing is missing. */
   readonly canClone: () => Promise<boolean>;
   /** Never waits for a device. */
   readonly look: () => Promise<Result<MachineCopies>>;
-  /** Ends within a minute, whatever devices do. May be repeated. Errors: too-large if the disk has no room. */
+  /** Ends within a minute even if devices hang. Idempotent. Errors: too-large if the disk has no free space. */
   readonly act: (place: CopyPlace, step: DeviceStep) => Promise<Result<void>>;
 }

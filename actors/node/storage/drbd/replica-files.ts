@@ -1,4 +1,4 @@
-// Adapter: the files of copies, the loop devices that make disks of them, and where these are mounted.
+// Adapter: the backing files of volume replicas, their loop devices, and their mount points.
 
 import { readdirSync, statSync } from 'node:fs';
 import { readFile, rm, statfs } from 'node:fs/promises';
@@ -8,7 +8,7 @@ import type { Result } from '../../../../runtime/index.ts';
 import { REPLICATED_MOUNTS } from '../../../objects/storage/replicated-volumes.ts';
 import { runLimited } from './limited-program.ts';
 
-/** For one command. A step has a few of them. */
+/** The timeout for one command. A step runs a few of them. */
 const COMMAND_MS = 12_000;
 
 export const run = (program: string, ...words: readonly string[]): Promise<Result<string>> =>
@@ -56,7 +56,7 @@ export async function loopOf(file: string): Promise<Result<string>> {
   const made = await run('losetup', '--show', '--find', file);
   if (!made.ok) return made;
   const loop = made.value.trim();
-  // Some file systems, such as those in memory, have no direct access. Then it works without.
+  // Some file systems, such as tmpfs, do not support direct I/O. The loop device then works without it.
   await run('losetup', '--direct-io=on', loop);
   return ok(loop);
 }
@@ -73,8 +73,8 @@ export async function removeFile(file: string): Promise<Result<unknown>> {
 }
 
 /**
- * Takes all the room of a file at once: a copy must not fail because others have filled the disk. If there is not enough,
- * it takes nothing, because a disk that is full even for a moment harms everybody on it.
+ * Preallocates the whole file, so that a replica cannot fail because others have filled the disk. Allocates nothing if
+ * there is not enough space, because even a briefly full disk harms all of its users.
  */
 export async function takeRoom(file: string, bytes: number): Promise<Result<unknown>> {
   const { bavail, bsize } = await statfs(dirname(file));
@@ -99,7 +99,7 @@ export async function resizeFile(file: string, bytes: number): Promise<Result<un
 /** The pods' users can enter all directories above. */
 export const mountOf = (volume: string): string => join(REPLICATED_MOUNTS, volume);
 
-/** Not in the peer's own thread: the kernel lets nobody read its table while anybody mounts. */
+/** Not in the peer's own thread: reading the mount table blocks while any mount is in progress. */
 export async function mountedAmong(volumes: readonly string[]): Promise<readonly string[]> {
   const table = volumes.length === 0 ? '' : await readFile('/proc/self/mountinfo', 'utf8');
   return volumes.filter((volume) => table.includes(` ${mountOf(volume)} `));

@@ -1,4 +1,4 @@
-// What this run of the peer knows of one replicated volume, put together from log and machine.
+// This run's state for one replicated volume, combined from the store and the machine's devices.
 
 import type { Result } from '../../../../runtime/index.ts';
 import { isNodeReady } from '../../../kinds/core/node-status.ts';
@@ -9,12 +9,15 @@ import type { ReadCopies } from '../../../objects/storage/volume-replicas.ts';
 import type { CopyPlace, MachineCopies } from './replica-devices.ts';
 import type { CopyNeeds, CopyStep, SeenCopy } from './replica-steps.ts';
 
-/** Two machines that start together meet within this time. */
+/** Two machines that start together connect within this time. */
 const CONNECT_MS = 5_000;
 const REFUSALS_LIMIT = 5;
 const ATTACHES_LIMIT = 3;
 
-/** What the log hears once these are done. If that fails, they are done once more, which harms nothing. */
+/**
+ * The decision to record in the Raft log after each of these steps. If that write fails, the step is harmlessly
+ * repeated.
+ */
 export const HEARD: Partial<Record<CopyStep['type'], Decision>> = {
   // No pod has seen it yet.
   format: 'formatted',
@@ -33,12 +36,12 @@ export interface Work {
   waiting: readonly { readonly settle: Settle; readonly untilMs: number }[];
   /** What the volume waits for. */
   why: string | undefined;
-  /** Since when the copy has not seen the other one. */
+  /** Since when the replica has been disconnected from the other one. */
   lonelySinceMs: number | undefined;
-  /** At which revision the log made this machine the writer, or said that it may go on alone. */
+  /** The revision at which the Raft log made this machine the writer, or allowed it to continue alone. */
   takenAt: number | undefined;
   aloneAt: number | undefined;
-  /** How often the copies were connected without meeting, and how often this one could not be set up. */
+  /** How often connecting the replicas has failed, and how often this one could not be set up. */
   refusals: number;
   failedAttaches: number;
 }
@@ -82,7 +85,7 @@ export function findCopy(
   const read = records.get(volume);
   const own = files.filter((file) => file.volume === volume);
   const { number = own[0]?.number ?? -1, sizeBytes = 0, secret = '' } = read?.copies ?? {};
-  // While this machine was away, the number of a volume that is gone may have been given to another one.
+  // While this machine was down, a deleted volume's number may have been reused for another volume.
   const isOthers =
     read === undefined && [...records.values()].some(({ copies }) => copies.number === number);
   return {

@@ -1,4 +1,5 @@
-// Decides the next step for this machine's copy of a replicated volume. Pure; replicas-actor.ts does it, and looks again.
+// The DRBD state machine: decides the next step for this machine's replica of a volume. Pure; replicas-actor.ts
+// executes the step and reconciles again.
 //
 //   file made -> device set up -> connected                                  on both machines
 //   a pod comes: log says "writer" -> Primary -> mounted ... unmounted -> Secondary -> log says "none"
@@ -9,9 +10,9 @@ import type { Decision } from '../../../objects/storage/replica-decisions.ts';
 import type { VolumeCopies } from '../../../objects/storage/volume-replicas.ts';
 import type { Device } from './device.ts';
 
-/** What this machine has of a volume. */
+/** The observed state of a volume on this machine. */
 export interface SeenCopy {
-  /** The ids of the copies on its disk. */
+  /** The ids of the replicas on its disk. */
   readonly made: readonly string[];
   /** Undefined while it is not set up. */
   readonly device: Device | undefined;
@@ -20,7 +21,7 @@ export interface SeenCopy {
   readonly connectsTo: string | undefined;
 }
 
-/** What the copy is needed for, and what is known of the other one. */
+/** What the replica is needed for, and what is known of the other replica. */
 export interface CopyNeeds {
   /** Whether a pod here wants it. Undefined after a start of the peer, when pods may still have it. */
   readonly wish: 'here' | 'away' | undefined;
@@ -28,17 +29,17 @@ export interface CopyNeeds {
   readonly otherAddress: string | undefined;
   /** Whether the machine that writes is lost, so that another may take over. */
   readonly isWriterLost: boolean;
-  /** Whether the other copy may still connect, so that it is too early to go on without it. */
+  /** Whether the other replica may still connect, so that it is too early to continue without it. */
   readonly isOtherExpected: boolean;
-  /** Whether the two copies refused each other again and again. */
+  /** Whether the two replicas have repeatedly refused to connect. */
   readonly isRefused: boolean;
-  /** Whether the log has made this machine the writer since the pod came, and nothing was decided since. */
+  /** Whether the Raft log has made this machine the writer since the pod arrived, with no later decision. */
   readonly isTaken: boolean;
-  /** Whether the log has said so since the other copy was lost, and nothing was decided since. */
+  /** Whether the Raft log has decided `alone` since the other replica was lost, with no later decision. */
   readonly isAloneSure: boolean;
-  /** Whether the copy could not be set up again and again. */
+  /** Whether setting up the replica has failed repeatedly. */
   readonly isUnreadable: boolean;
-  /** Whether a pod waits until the volume is here, or gone. */
+  /** Whether a pod is waiting for the volume to be attached or detached. */
   readonly isAwaited: boolean;
   /** Whether this machine leaves the zone. */
   readonly isLeaving: boolean;
@@ -47,21 +48,21 @@ export interface CopyNeeds {
 export type CopyStep =
   /** Nothing to do; `why` says what a pod waits for. */
   | { readonly type: 'rest'; readonly why?: string }
-  /** To the log. */
+  /** Proposes a decision to the Raft log. */
   | { readonly type: 'decide'; readonly decision: Decision }
-  /** Takes away all that is here. */
+  /** Removes everything of the volume from this machine. */
   | { readonly type: 'remove' }
-  /** Makes an empty copy, in place of any other. */
+  /** Creates an empty replica, replacing any other. */
   | { readonly type: 'make'; readonly id: string }
-  /** Makes one that begins with the data of another volume's copy here. */
+  /** Creates a replica as a clone of another volume's local replica. */
   | { readonly type: 'clone'; readonly id: string; readonly from: string }
-  /** Makes the copy larger, then the file system. */
+  /** Enlarges the replica, then the file system. */
   | { readonly type: 'enlarge'; readonly id: string; readonly sizeBytes: number }
   | { readonly type: 'extend'; readonly sizeBytes: number }
   | { readonly type: 'attach'; readonly id: string }
   /**
-   * `isBehind`: what is newer here is thrown away. `isOnly`: the copy marks its data as newer than that of the other one
-   * first.
+   * `isBehind`: local changes are discarded. `isOnly`: the replica first marks its data as newer than the other
+   * replica's.
    */
   | {
       readonly type: 'connect';
@@ -69,15 +70,15 @@ export type CopyStep =
       readonly isBehind: boolean;
       readonly isOnly: boolean;
     }
-  /** Ends the connection so that this copy does not count as outdated. */
+  /** Disconnects in a way that does not mark this replica as Outdated. */
   | { readonly type: 'break-off' }
-  /** Two empty copies count as equal. */
+  /** Declares two empty replicas to be in sync. */
   | { readonly type: 'begin' }
-  /** `isAlone`: the log says that the other copy may not write. */
+  /** `isAlone`: the Raft log says that the other replica may not write. */
   | { readonly type: 'promote'; readonly isAlone: boolean }
-  /** Lets writes go on without the other copy. */
+  /** Resumes writes without the other replica. */
   | { readonly type: 'resume' }
-  /** Every write fails from now on, also those that wait. */
+  /** Fences this machine: every write fails from now on, including suspended ones. */
   | { readonly type: 'cut-off' }
   | { readonly type: 'format' | 'mount' | 'unmount' | 'demote' };
 
@@ -85,9 +86,9 @@ const REST: CopyStep = { type: 'rest' };
 const decide = (decision: Decision): CopyStep => ({ type: 'decide', decision });
 const wait = (why: string): CopyStep => ({ type: 'rest', why });
 
-/** These hold nothing, or nothing that can be read any more. */
+/** Disk states with no readable data. */
 const GONE = new Set(['Diskless', 'Failed']);
-/** Data of different times. */
+/** Disk states in which the data is not current. */
 const MIXED = new Set(['Inconsistent', 'Outdated']);
 
 /** `copies` is undefined when the volume is gone. */
@@ -122,9 +123,10 @@ export function nextStep(
     ? undefined
     : (linkStep(place, device, seen, needs) ?? bookStep(place, device, needs));
   if (upkeep !== undefined) return upkeep;
-  // The copy that goes on counts as newer only once it is Primary without the other. Until then the two must not meet.
+  // The surviving replica counts as newer only once it has become Primary on its own. Until then the two must not
+  // connect.
   if (isTakingOver && device.connection !== 'StandAlone') return { type: 'break-off' };
-  // A disk may never have the room. Pods come and go nevertheless.
+  // Growth must not block attaching and detaching, since the disk may never have enough space.
   const growth = needs.isAwaited ? undefined : growthStep(place, seen, device);
   if (growth !== undefined) return growth;
   return isWanted ? useStep(place, seen, device, needs) : leaveStep(place, seen, device);
@@ -133,12 +135,12 @@ export function nextStep(
 interface Place {
   readonly copies: VolumeCopies;
   readonly node: string;
-  /** Of its copy. */
+  /** The id of its replica. */
   readonly id: string;
   readonly isOwnCurrent: boolean;
 }
 
-/** Whether the log lets this copy go on without the other one, or will. */
+/** Whether the Raft log allows this replica to continue without the other one, or is about to. */
 function goesOnAlone(
   { copies, node, isOwnCurrent }: Place,
   { otherRole }: Device,
@@ -155,7 +157,7 @@ const otherOf = ({ copies, node }: Place): string =>
 
 const isOtherCurrent = (place: Place): boolean => place.copies.current.includes(otherOf(place));
 
-/** Nobody looks after what a machine that has left still has. */
+/** Cleans up when this machine leaves the zone, since nothing would manage its replicas afterwards. */
 function farewellStep(place: Place, { made, device }: SeenCopy): CopyStep {
   if (device?.role === 'Primary') return wait('a pod still has the volume');
   if (place.isOwnCurrent && place.copies.isFormatted) {
@@ -164,7 +166,7 @@ function farewellStep(place: Place, { made, device }: SeenCopy): CopyStep {
   return made.length > 0 || device !== undefined ? { type: 'remove' } : REST;
 }
 
-/** Devices grow while both copies are the same, and one of them is in use. */
+/** Devices grow only while both replicas are in sync and one of them is in use. */
 function growthStep(
   { copies: { growsTo, grown = [] }, node, id }: Place,
   { isMounted }: SeenCopy,
@@ -178,7 +180,7 @@ function growthStep(
   return isReady ? { type: 'extend', sizeBytes: growsTo } : undefined;
 }
 
-/** A copy that is missing or broken is made anew, but only if nobody needs it. */
+/** A missing or broken replica is recreated, but only while it is not in use. */
 function repairStep(
   place: Place,
   { made, device }: SeenCopy,
@@ -196,7 +198,7 @@ function repairStep(
       ? decide('behind')
       : wait('the only current copy of its data cannot be read on this machine: look at its disk');
   }
-  // A pod may go on here with the data of the other machine.
+  // A pod may keep running here on the other machine's data.
   return isPrimary ? undefined : { type: 'make', id };
 }
 
@@ -211,18 +213,19 @@ function linkStep(
   }
   const { copies, id, isOwnCurrent } = place;
   if (isRefused && !isOwnCurrent && device.role === 'Secondary') return { type: 'make', id };
-  // The next meeting may be far away. Without data, this copy could be the current one by then.
+  // The next connection may be a long time away. If the volume has no data yet, this replica could be the current one
+  // by then.
   const isBehind = !isOwnCurrent && copies.isFormatted;
   const isOnly = isOwnCurrent && !isOtherCurrent(place) && copies.isFormatted;
   return { type: 'connect', to, isBehind, isOnly };
 }
 
-/** Keeps the log true, and asks it whether writes may go on. */
+/** Keeps the record in the Raft log accurate, and asks the log whether writes may continue. */
 function bookStep(place: Place, device: Device, needs: CopyNeeds): CopyStep | undefined {
   const { copies, node, isOwnCurrent } = place;
   if (!isOwnCurrent || device.disk !== 'UpToDate') return undefined;
   if (device.role === 'Primary' && device.isFrozen && device.otherRole === 'Unknown') {
-    // A proposal from the time before may still be under way, and would count the other copy as current.
+    // An earlier proposal may still be in flight, and would count the other replica as current.
     return needs.isAloneSure ? { type: 'resume' } : decide('alone');
   }
   const isSame = device.connection === 'Connected' && device.otherDisk === 'UpToDate';

@@ -1,4 +1,5 @@
-// Keeps this machine's copies of replicated volumes: looks at devices and log, does the next step of each volume, looks again.
+// The actor that reconciles this machine's DRBD volume replicas: reads the devices and the store, executes each
+// volume's next step, and repeats.
 //
 //   look --> one step for each volume, all at once --> look
 //     ^ a second has passed, the log has changed, a pod comes or goes
@@ -51,10 +52,10 @@ export type CopiesMessage =
       readonly type: 'done';
       readonly volume: string;
       readonly step: CopyStep;
-      /** The revision of what the log took in. */
+      /** The revision at which a decision was committed. */
       readonly outcome: Result<number | undefined>;
     }
-  /** This machine leaves the zone: `settle` is called once nothing of its copies is left. */
+  /** This machine is leaving the zone: `settle` is called once all of its replicas are removed. */
   | { readonly type: 'leave'; readonly settle: Settle }
   | { readonly type: 'ask-machine' }
   | { readonly type: 'able'; readonly missing: Result<string | undefined> };
@@ -63,7 +64,7 @@ interface State {
   readonly args: CopiesArgs;
   readonly works: Map<string, Work>;
   isLooking: boolean;
-  /** What this machine lacks; undefined when it keeps copies. */
+  /** What this machine lacks; undefined if it can hold replicas. */
   missing: string | undefined;
   /** Set once this machine leaves. */
   leaving: Settle | undefined;
@@ -72,17 +73,17 @@ interface State {
 
 type Doing = Context<CopiesMessage>;
 
-/** While a pod has a volume here or waits for one: so long may its writes stop unnoticed. */
+/** The poll interval while a pod uses or waits for a volume. Its writes can be suspended unnoticed for this long. */
 const BUSY_LOOK_MS = 250;
 const IDLE_LOOK_MS = 2_000;
 const ASK_MACHINE_MS = 60_000;
-/** A pod hears then what it waits for, and asks again. */
+/** After this time a pod is told what it is waiting for, and asks again. */
 const PATIENCE_MS = 40_000;
 const BARRIER_MS = 2_000;
 
-/** These must not be decided from an old copy of the log. */
+/** These steps must not be decided from a stale read of the store. */
 const NEEDS_NEWS: ReadonlySet<CopyStep['type']> = new Set(['remove', 'make', 'clone', 'cut-off']);
-/** Worth a line: they change what happens when a machine dies. */
+/** These are logged, because they change what happens when a machine dies. */
 const TOLD: ReadonlySet<string> = new Set([
   'alone',
   'complete',
@@ -190,7 +191,7 @@ function look(state: State, ctx: Doing): void {
   const { store, devices } = state.args;
   ctx.run(
     async (): Promise<Seen> => {
-      // Read before the devices are looked at: what is decided from both then fails if the log has gone on.
+      // Read before the devices, so that a decision based on both fails if the record has changed since.
       const records = allCopies(store.view);
       const machine = await devices.look();
       if (!machine.ok) throw machine.error;
@@ -264,7 +265,7 @@ function done(
   const what = step.type === 'decide' ? step.decision : step.type;
   noteOutcome(work, step, outcome);
   if (!outcome.ok) {
-    // The next look is soon enough.
+    // The next reconcile is soon enough for a retry.
     work.why = outcome.error.message;
     ctx.log.debug('a step for a copy is not done yet', { volume, step: what, why: work.why });
     return;
@@ -304,14 +305,14 @@ async function act(
   if (NEEDS_NEWS.has(step.type)) {
     const current = await store.barrier(BARRIER_MS);
     if (!current.ok) return current;
-    // Also a record that only a later release can read keeps its data here.
+    // The data also stays if the record can be read only by a later release.
     if (store.view.get(copiesKey(place.volume))?.modRevision !== read?.revision) {
       return failed(new SkeinError('conflict', 'the log has gone on'));
     }
   }
   const done = await devices.act(place, step);
   if (!done.ok) {
-    // Once, so that the claim can say why it does not grow.
+    // Recorded once, so that the claim can show why it does not grow.
     const isFull = step.type === 'enlarge' && done.error.code === 'too-large';
     if (isFull && read?.copies.full?.includes(args.node) !== true)
       await propose(args, found, 'full');

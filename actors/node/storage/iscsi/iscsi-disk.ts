@@ -1,8 +1,8 @@
-// The port to disks of iSCSI targets, which the kernel of this machine reaches.
+// The port for iSCSI disks, which this machine's kernel attaches.
 
 import type { Result } from '../../../../runtime/index.ts';
 
-/** A name and its password. */
+/** CHAP credentials. */
 export interface Chap {
   readonly user: string;
   readonly password: string;
@@ -13,23 +13,23 @@ export interface IscsiDisk {
   readonly id: string;
   readonly target: string;
   readonly lun: number;
-  /** `HOST:PORT` of each way to the target. */
+  /** `HOST:PORT` of each portal of the target. */
   readonly portals: readonly string[];
-  /** The interface of open-iscsi whose settings the sessions have. */
+  /** The open-iscsi interface from which the sessions take their settings. */
   readonly like: string;
-  /** What this machine calls itself, if not as it usually does. */
+  /** The initiator name, if it differs from the machine's default. */
   readonly initiator?: string;
-  /** How this machine proves itself, and how the target does. */
+  /** The CHAP credentials of this machine and of the target. */
   readonly own?: Chap;
   readonly theirs?: Chap;
   readonly isReadOnly: boolean;
 }
 
-/** All may be repeated, and end by themselves even if a target never answers. */
+/** All calls are idempotent, and time out if a target never answers. */
 export interface IscsiDisks {
   /** Returns the device. One portal that answers is enough. Errors: unsupported (what this machine lacks), unavailable. */
   readonly connect: (disk: IscsiDisk) => Promise<Result<string>>;
-  /** Returns the type of the device's file system. An empty one gets a file system of the type `forEmpty`, if there is one. */
+  /** Returns the type of the device's file system. An empty device is formatted as `forEmpty`, if that is given. */
   readonly fileSystem: (device: string, forEmpty: string | undefined) => Promise<Result<string>>;
   /** Once this has succeeded, nothing that this machine still has in memory reaches the disk. */
   readonly disconnect: (disk: Pick<IscsiDisk, 'id' | 'target'>) => Promise<Result<void>>;

@@ -1,4 +1,4 @@
-// Writes what open-iscsi must know before it logs in: an interface for the disk, and a record for each portal.
+// Writes the open-iscsi records needed for a login: an interface for the disk, and a node record for each portal.
 
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ import { runWithin } from '../../containers/volumes/disk/limited-program.ts';
 const RECORD_LIMIT_MS = 10_000;
 /** Where distributions keep the records. */
 const DATABASES = ['/etc/iscsi/nodes', '/var/lib/iscsi/nodes'];
-/** What iscsiadm ends with if there is no such record or session. */
+/** The exit code of iscsiadm if there is no such record or session. */
 const NOTHING_FOUND = 21;
 
 const iscsiadm = (...words: readonly string[]): Promise<Result<string>> =>
@@ -32,7 +32,7 @@ const settingWords = (settings: Readonly<Record<string, string>>): readonly stri
   ...Object.entries(settings).flatMap(([name, value]) => [`--name=${name}`, `--value=${value}`]),
 ];
 
-/** For a disk without sessions. What an earlier try has left is replaced. */
+/** For a disk without sessions. Replaces any records left by an earlier attempt. */
 export async function writeRecords(disk: IscsiDisk): Promise<Result<unknown>> {
   const removed = await removeRecords(disk);
   if (!removed.ok) return removed;
@@ -49,14 +49,14 @@ export async function writeRecords(disk: IscsiDisk): Promise<Result<unknown>> {
   const commands = [
     [...own, '--op=new'],
     [...own, ...settingWords(settings)],
-    // Without the number of a portal group, all interfaces would share one record. The target corrects it.
+    // Without a portal group tag, all interfaces would share one record. The target corrects the tag.
     ...disk.portals.map((portal) => [...recordWords(disk), `--portal=${portal},1`, '--op=new']),
     [
       ...recordWords(disk),
       ...settingWords({
-        // After a start of the machine, the zone says who has the disk.
+        // No automatic login after a reboot: the zone decides which node has the disk.
         'node.startup': 'manual',
-        // The other disks of the target are for other sessions, perhaps of other machines.
+        // The target's other LUNs are for other sessions, perhaps of other machines.
         'node.session.scan': 'manual',
         'node.session.initial_login_retry_max': '1',
         'node.session.auth.authmethod': disk.own === undefined ? 'None' : 'CHAP',
@@ -70,7 +70,7 @@ export async function writeRecords(disk: IscsiDisk): Promise<Result<unknown>> {
   return disk.own === undefined ? ok(undefined) : writePasswords(disk);
 }
 
-/** Not by iscsiadm, whose words every user of the machine can see. */
+/** Not through iscsiadm, whose arguments every user of the machine can see. */
 async function writePasswords(disk: IscsiDisk): Promise<Result<void>> {
   const lines = Object.entries({
     username: disk.own?.user,
@@ -104,7 +104,7 @@ async function recordFiles(disk: IscsiDisk): Promise<readonly string[]> {
   return files;
 }
 
-/** With the passwords in them. */
+/** Removes the records, and with them the passwords. */
 export async function removeRecords(
   disk: Pick<IscsiDisk, 'id' | 'target'>,
 ): Promise<Result<unknown>> {

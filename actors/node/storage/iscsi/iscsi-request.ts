@@ -1,4 +1,4 @@
-// Which disk a volume of type `iscsi` means, and how it may be used. Pure.
+// Validates a volume of type `iscsi`: which disk it refers to, and how it may be used. Pure.
 
 import type { ISCSIPersistentVolumeSource } from 'kubernetes-types/core/v1.d.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
@@ -13,7 +13,7 @@ import { secretsOf } from '../../containers/volumes/volume-secrets.ts';
 type Source = Readonly<ISCSIPersistentVolumeSource>;
 
 const USUAL_PORT = 3260;
-/** These become names of files and lines in them, and whoever may create pods chooses them. */
+/** These values become file names and lines in files, and anyone who may create pods can choose them. */
 const NAME = /^\w[\w.:@+=-]*$/;
 const PORTAL = /^(\w[\w.-]*|\[[\da-f:.]+\])(:\d{1,5})?$/i;
 const BARE_IPV6 = /^[\da-f]*:[\da-f]*:[\da-f:.]*$/i;
@@ -22,7 +22,7 @@ const CHAP_WORD = /^[^\s\p{Cc}]{1,255}$/u;
 
 const refuse = (message: string): Result<never> => failed(new SkeinError('invalid', message));
 
-/** Two volumes that name the same disk are one: a machine that mounted it twice would destroy it. */
+/** Two volumes that name the same disk share an id: mounting the disk twice on one machine would corrupt it. */
 export const diskId = ({ iqn, lun, initiatorName = '' }: Source): string =>
   `iscsi-${hash64(`${iqn.toLowerCase()}\n${lun}\n${initiatorName}`)}`;
 
@@ -55,13 +55,13 @@ export function diskOf(asked: AskedVolume, source: Source): Result<IscsiDisk> {
   });
 }
 
-/** A file system on a disk bears one machine that writes, or many that read. */
+/** A file system on a disk supports one machine that writes, or many that read. */
 function readsOnly({ volume, isReadOnly }: AskedVolume, { readOnly }: Source): Result<boolean> {
   if (readOnly === true) return ok(true);
   if (volume === undefined || !isForManyNodes(volume)) return ok(false);
   const { accessModes = [], volumeMode } = volume.spec ?? {};
   if (accessModes.every((mode) => mode === 'ReadOnlyMany')) return ok(true);
-  // Programs that share a device see to that themselves.
+  // Programs that share a raw block device coordinate access themselves.
   if (volumeMode === 'Block' && accessModes.includes('ReadWriteMany')) return ok(false);
   if (isReadOnly) return ok(true);
   return refuse(
@@ -69,7 +69,7 @@ function readsOnly({ volume, isReadOnly }: AskedVolume, { readOnly }: Source): R
   );
 }
 
-/** The Secret that the session needs, if it needs one. A pod names only those of its own namespace. */
+/** The CHAP Secret, if the session needs one. A pod can name only Secrets of its own namespace. */
 export function secretOf(
   { pod, volume }: AskedVolume,
   { chapAuthSession, secretRef }: Source,
@@ -79,7 +79,7 @@ export function secretOf(
   return { namespace: named || (pod.metadata?.namespace ?? ''), name: secretRef?.name ?? '' };
 }
 
-/** From the keys that Kubernetes has for them. */
+/** Reads the credentials from the Secret keys that Kubernetes defines for CHAP. */
 export function chapOf(
   view: Pick<ObjectView, 'get'>,
   secret: ReturnType<typeof secretOf>,

@@ -1,4 +1,4 @@
-// What the kernel says of its iSCSI sessions and their devices. Reading this never waits for a target.
+// Reads the kernel's iSCSI sessions and their devices from sysfs. This never blocks on a target.
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,13 +9,13 @@ export interface Session {
   readonly number: number;
   /** Whether the target answers. */
   readonly isAlive: boolean;
-  /** The file that makes the kernel look for a disk. */
+  /** The sysfs file that triggers a scan for a LUN. */
   readonly scan: string;
   /** Names such as `sda`. */
   readonly devices: readonly string[];
 }
 
-/** Sessions and devices go at any moment. */
+/** Sessions and devices can disappear at any moment. */
 function unlessGone<T>(look: () => T): T | undefined {
   try {
     return look();
@@ -30,13 +30,13 @@ const list = (path: string): readonly string[] => unlessGone(() => readdirSync(p
 
 const read = (path: string): string => unlessGone(() => readFileSync(path, 'latin1').trim()) ?? '';
 
-/** Those of one interface, the oldest first. */
+/** The sessions of one interface, oldest first. */
 export const sessionsOf = (name: string): readonly Session[] =>
   list(SESSIONS)
     .filter((session) => read(join(SESSIONS, session, 'ifacename')) === name)
     .map((session) => {
       const device = join(SESSIONS, session, 'device');
-      // Not by `join`, which would drop the link before it is followed.
+      // Not with `join`, which would resolve `..` before the symlink is followed.
       const [host = ''] = list(`${device}/../scsi_host`);
       const units = list(device)
         .filter((one) => one.startsWith('target'))
@@ -50,7 +50,7 @@ export const sessionsOf = (name: string): readonly Session[] =>
     })
     .toSorted((a, b) => a.number - b.number);
 
-/** The device that multipath has made of several ways to one disk, and what it calls that. */
+/** The multipath device that combines several paths to one disk, and its multipath name. */
 export function multipathOf(
   devices: readonly string[],
 ): { readonly device: string; readonly name: string } | undefined {

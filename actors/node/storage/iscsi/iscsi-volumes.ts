@@ -1,4 +1,4 @@
-// Brings disks of iSCSI targets. One that is written to is on one machine at a time.
+// Attaches and mounts iSCSI volumes. A writable disk is on only one machine at a time.
 //
 //   first pod: the zone knows who has it --> logged in --> formatted, if it is empty --> mounted
 //   last pod:  unmounted --> logged out --> the zone knows that it is free
@@ -58,7 +58,7 @@ export function createIscsiVolumes(options: IscsiVolumesOptions): VolumeBringer 
         details: {
           target,
           portals: portals.join(),
-          // A pod gets no disk that was opened with the password of another one.
+          // A pod must not get a disk that was opened with another pod's password.
           secret: secret === undefined ? '' : `${secret.namespace}/${secret.name}`,
           mode: `${volume?.spec?.volumeMode ?? 'Filesystem'},${isReadOnly ? 'ro' : 'rw'}`,
           held: volume === undefined || isForManyNodes(volume) ? '' : (volume.metadata?.name ?? ''),
@@ -91,8 +91,8 @@ export function createIscsiVolumes(options: IscsiVolumesOptions): VolumeBringer 
 }
 
 /**
- * A disk that pods name themselves has no object that says who has it, so the pods do. Of two that got their nodes one after
- * the other, the later one sees the earlier one.
+ * An inline volume has no object that records its holder, so the pods serve as the record. Of two pods that were
+ * scheduled one after the other, the later one sees the earlier one.
  */
 function withoutRival(
   view: Pick<ObjectView, 'list'>,

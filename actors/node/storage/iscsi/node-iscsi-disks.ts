@@ -1,4 +1,4 @@
-// Reaches disks of iSCSI targets by the kernel and open-iscsi. Each disk has sessions of its own, one for each portal.
+// Adapter: attaches iSCSI disks with the kernel and open-iscsi. Each disk has its own sessions, one per portal.
 //
 // Whatever talks to a target or touches a device is a program with a time limit, so a dead target holds up nobody here.
 
@@ -40,7 +40,7 @@ export const createNodeIscsiDisks = (log: Logger): IscsiDisks => ({
 async function connect(disk: IscsiDisk, log: Logger): Promise<Result<string>> {
   const refused = refusalOf('iscsi');
   if (refused !== undefined) return failed(new SkeinError('unsupported', refused));
-  // Where they are built in, or nobody can load them, the next steps tell.
+  // Failure is ignored: the modules may be built in, and if they are missing the next steps fail.
   for (const module of ['iscsi_tcp', 'sd_mod']) await within('modprobe', module);
   const sessions = (): readonly Session[] => sessionsOf(interfaceOf(disk));
   if (sessions().length === 0) {
@@ -60,12 +60,12 @@ async function connect(disk: IscsiDisk, log: Logger): Promise<Result<string>> {
     const why = `target ${disk.target} shows this machine no disk with lun ${disk.lun}: check the number, and who may use it`;
     return failed(new SkeinError('not-found', why));
   }
-  // Its daemon would come too late: a device that is mounted is not joined with others any more.
+  // multipathd would act too late: a device that is already mounted is not added to a multipath device.
   if (ways.length > 1 && multipathOf(ways) === undefined) {
     for (const way of ways) await within('multipath', `/dev/${way}`);
   }
   const device = `/dev/${multipathOf(ways)?.device ?? first}`;
-  // Even to mount a file system for reading may write to it.
+  // Even a read-only mount may write to the device.
   const guarded = disk.isReadOnly ? await within('blockdev', '--setro', device) : ok('');
   return guarded.ok ? ok(device) : guarded;
 }
@@ -89,7 +89,7 @@ async function logIn(disk: IscsiDisk, log: Logger): Promise<Result<unknown>> {
   return ok(undefined);
 }
 
-/** iscsiadm says much around it. */
+/** Extracts the reason from the verbose output of iscsiadm. */
 function reasonIn(said: string): string {
   if (/iscsid|iSCSI daemon/.test(said)) return 'iscsid does not run: systemctl enable --now iscsid';
   return /reported error \(\d+ - ([^)]+)\)/.exec(said)?.[1] ?? said;
@@ -117,12 +117,12 @@ async function disconnect(
   const device = joined?.device ?? ways[0];
   if (device !== undefined) {
     const flushed = await within('blockdev', '--flushbufs', `/dev/${device}`);
-    // A target that is only slow gets all. One that is gone would keep the volume here for ever.
+    // A slow target must get all pending writes. A target that is gone would keep the volume here forever.
     const isSlow = !flushed.ok && flushed.error.code === 'timeout';
     if (isSlow && sessions().some(({ isAlive }) => isAlive)) return flushed;
     if (!flushed.ok) log.warn('a disk is left without its last writes', { target: disk.target });
   }
-  // If this fails, it has no ways any more after the next step.
+  // If this fails, the multipath device loses all its paths in the next step.
   if (joined !== undefined) await within('multipath', '-f', joined.name);
   const ended = await Promise.all(
     sessions().map(async ({ number }) => {

@@ -1,4 +1,4 @@
-// Creates and removes local volumes on this node, one after the other.
+// The provisioner for local volumes: creates and removes them on this node, one at a time.
 //
 // If the peer stops halfway, its next run repeats the step: a directory may be created twice, and is removed before its
 // volume is.
@@ -32,7 +32,7 @@ export interface LocalProvisionerArgs {
 /** KIND/NAMESPACE/NAME of a claim or a volume, or `SWEEP`. */
 type Key = string;
 
-/** It waits for its turn like the others, or it could remove a directory that is just being made. */
+/** The sweep is queued like any other key, or it could remove a directory that is being created. */
 const SWEEP: Key = 'sweep';
 
 export type LocalProvisionerMessage =

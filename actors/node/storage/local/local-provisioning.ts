@@ -63,7 +63,7 @@ export function stepForVolume(
   const claim = view.get('PersistentVolumeClaim', ref?.namespace ?? '', ref?.name ?? '');
   if (claim !== undefined && isBoundTo(volume, claim)) return undefined;
   const keepsData = volume.spec?.persistentVolumeReclaimPolicy !== 'Delete';
-  // Without a claimRef, somebody has released the volume for another claim.
+  // Without a claimRef, a user has released the volume for another claim.
   if (!isEnding(volume) && (keepsData || ref === undefined)) return undefined;
   return { type: 'remove', volume, name: volume.metadata?.name ?? '', keepsData };
 }

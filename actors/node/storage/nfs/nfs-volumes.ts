@@ -1,19 +1,19 @@
-// Brings directories of NFS servers: each is mounted once on this machine for all its pods.
+// Mounts NFS volumes. Each export is mounted once on this machine, for all of its pods.
 
 import { ok } from '../../../../runtime/index.ts';
 import type { VolumeBringer } from '../../../objects/storage/volume-attacher.ts';
 import { hash64 } from '../../../kinds/values/stable-hash.ts';
 import type { VolumeMounts } from '../../containers/volumes/volume-mounts.ts';
 
-/** How mount.nfs wants it: an IPv6 address has colons itself. */
+/** The source in mount.nfs syntax. An IPv6 address needs brackets, as it contains colons. */
 const sourceOf = (server: string, path: string): string =>
   `${server.includes(':') && !server.startsWith('[') ? `[${server}]` : server}:${path}`;
 
 const TYPE = 'nfs';
 
 /**
- * With this option, mount(8) succeeds at once and goes on in the background. The pod would write to the empty directory
- * below.
+ * With this option, mount(8) succeeds at once and continues in the background. The pod would write to the empty mount
+ * point.
  */
 const LATER = 'bg';
 
@@ -26,7 +26,7 @@ export const createNfsVolumes = (mounts: VolumeMounts): VolumeBringer => ({
     const wanted = asked.filter((option) => option !== LATER && option !== '');
     const options = [...(readOnly === true ? ['ro'] : []), ...wanted];
     const details = { source: sourceOf(server, path), options: options.join() };
-    // Two claims with other options for the same directory have a mount each.
+    // Two claims for the same directory with different options get separate mounts.
     return ok({ id: `${TYPE}-${hash64(JSON.stringify(details))}`, details });
   },
   bring: async ({ id, details: { source = '', options = '' } }) => {
