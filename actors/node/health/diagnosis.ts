@@ -36,7 +36,7 @@ import type { Check, Finding } from './finding.ts';
 import type { MachineSurvey } from './machine-survey.ts';
 import { hasPassed } from './probe-result.ts';
 
-/** Of one machine alone, so they can be made before it has a peer. */
+/** Checks of a single machine, which can run before it has a peer. */
 const machineChecks: readonly Check[] = [
   timeServiceCheck,
   firewallCheck,
@@ -137,7 +137,7 @@ export function diagnose(examination: Examination): Diagnosis {
   };
 }
 
-/** What stands in the way of a peer that is not there yet. */
+/** Preflight: finds what would stop a peer from working on this machine. */
 export function diagnoseMachine(name: string, machine: MachineSurvey): readonly Finding[] {
   const links = { direct: 0, relayed: 0, crooked: [], omitted: 0, datagrams: 0, noDatagrams: [] };
   const clock = { wallMs: 0, aheadMs: 0, inexactMs: 0 };

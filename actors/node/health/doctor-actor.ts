@@ -1,4 +1,4 @@
-// The actor that answers other peers' doctors with this peer's report.
+// The actor that answers `skein doctor` requests from other peers with this peer's report.
 
 import { doorOf, question } from '../../../runtime/index.ts';
 import type { Actor, ActorRef, Protocol } from '../../../runtime/index.ts';

@@ -1,4 +1,4 @@
-// Asks every member for its report, all at once, with a deadline.
+// Gathers the data for `skein doctor`: asks every member for its report, concurrently and with a timeout.
 
 import { VOLUME_PACKAGES } from '../../objects/storage/volume-packages.ts';
 import type { Member, Mesh, PeerId } from '../../../mesh/index.ts';
@@ -33,7 +33,7 @@ import type { SandboxFailure } from './sandbox-failures.ts';
 /** The annotation of a Node that names its peer. */
 const PEER_ID = 'skein.dev/peer-id';
 
-/** The time limit for a question and its answer, even over a relay or a link that must first be opened. */
+/** The request timeout, which allows for a relay or a link that must first be opened. */
 export const ANSWER_LIMIT_MS = 3_000;
 
 export interface Examined extends PeerAccount {
@@ -66,20 +66,20 @@ export interface Examination {
   /** The members that are considered dead. */
   readonly dead: readonly PeerId[];
   readonly nameOf: (peer: PeerId) => string;
-  /** Undefined where the log was not looked at. */
+  /** Undefined if the Raft membership was not examined. */
   readonly zone?: ZoneExamination | undefined;
   readonly backup?: BackupTrouble | undefined;
-  /** Webhooks and other servers of users. */
+  /** Users' webhooks and other extension servers. */
   readonly servers?: readonly ExtensionServer[];
-  /** Losses of a zone for which another one has too little room. */
+  /** Zone failures for which another zone has too little capacity. */
   readonly losses?: readonly HardLoss[] | undefined;
   readonly rollbacks?: readonly PendingRollback[] | undefined;
-  /** Machines that should answer for Ingresses. */
+  /** Machines that should serve Ingresses and do not. */
   readonly closedNodes?: readonly ClosedNode[];
-  /** Why authorities are not asked for certificates, although somebody named them. */
+  /** Why certificates are not requested from certificate authorities that users have named. */
   readonly unasked?: readonly string[];
   readonly proxy?: ProxyReport | undefined;
-  /** Volumes for a single node whose node is lost, and may still write. */
+  /** Single-node volumes whose node is lost and may still be writing. */
   readonly heldVolumes?: readonly {
     readonly volume: string;
     readonly node: string;
@@ -89,9 +89,9 @@ export interface Examination {
   readonly volumeTypes?: readonly string[];
   /** Claims whose data is on one machine, although it should be on two. */
   readonly lonely?: readonly LonelyClaim[];
-  /** Receivers of alerts that were not reached the last time. */
+  /** Alert receivers whose last delivery failed. */
   readonly unreached?: readonly { readonly receiver: string; readonly why: string }[];
-  /** What machines lack to keep copies of volumes, if any claim wants copies. */
+  /** What machines lack to hold volume replicas, if any claim asks for replication. */
   readonly unfit?: readonly UnfitNode[];
   /** Claims with their data on one node, and whether a member has that name. */
   readonly localClaims?: readonly (LocalClaim & { readonly isMember: boolean })[];
@@ -104,7 +104,7 @@ export interface Examination {
   }[];
 }
 
-/** The copies of `zone` would need so many thousandths of processors more in the other one. */
+/** The other zone would need this many more millicores to run the replicas of `zone`. */
 export interface HardLoss {
   readonly zone: string;
   readonly other: string;
@@ -118,19 +118,19 @@ export interface BackupTrouble {
   readonly failure?: { readonly by: string; readonly why: string };
 }
 
-/** What the log says, beside who is here. */
+/** The Raft membership, compared with the peers that are present. */
 export interface ZoneExamination {
-  /** Members of the log that the mesh has not met. */
+  /** Raft members that the mesh has never seen. */
   readonly unseen: readonly PeerId[];
   readonly voters: readonly PeerId[];
-  /** Those of them that are not alive. */
+  /** The voters that are not alive. */
   readonly missingVoters: readonly PeerId[];
   readonly hasLeader: boolean;
   /** Peers that answered, run pods, and have no Node. */
   readonly nodeless: readonly PeerId[];
 }
 
-/** The zone's list of members, and who leads it. */
+/** The zone's Raft members, and its leader. */
 export interface ZoneRegister {
   readonly members: () => readonly { readonly peer: PeerId; readonly name: string }[];
   readonly status: () => Pick<StoreStatus, 'leader' | 'voters' | 'witnesses'>;
@@ -262,7 +262,7 @@ function heldVolumes(
   );
 }
 
-/** Those for which a machine needs programs of its own. */
+/** The volume types that need helper programs on the machine. */
 function mountedTypes(view: Pick<ObjectView, 'list' | 'listContaining'>): readonly string[] {
   const sources = [
     ...view.list('PersistentVolume').map(({ spec }) => spec ?? {}),

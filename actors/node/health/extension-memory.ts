@@ -1,4 +1,4 @@
-// What this peer noticed of users' servers lately: webhooks that failed, and when certificates end.
+// This peer's recent observations of users' extension servers: webhook failures, and certificate expiry dates.
 
 import { z } from 'zod';
 import type { Clock } from '../../../runtime/index.ts';
@@ -8,10 +8,10 @@ import type { SawCertificate } from '../../objects/routing/services/certificate-
 
 /** A webhook that has not failed for this time is forgotten. */
 const LATELY_MS = 10 * 60_000;
-/** How many are remembered and told. Beyond that, the one that was noticed longest ago is forgotten. */
+/** How many are remembered and reported. Beyond that, the least recently seen one is forgotten. */
 const WEBHOOKS_LIMIT = 64;
 const CERTIFICATES_LIMIT = 256;
-/** What was seen before may have been renewed since. */
+/** A certificate seen longer ago than this may have been renewed since. */
 const CERTIFICATE_SEEN_MS = 24 * 60 * 60_000;
 const WHY_LENGTH = 512;
 
@@ -21,12 +21,15 @@ export const extensionSchema = z.object({
   webhooks: z
     .array(
       z.object({
-        /** For an admission webhook kind and name of the configuration and its own name, else as `converterId`. */
+        /**
+         * For an admission webhook, the kind and name of its configuration and its own name; otherwise as
+         * `converterId`.
+         */
         id: z.string().max(1_024),
         /** The first failure, by the wall clock. */
         sinceMs: z.number(),
         refused: count,
-        /** Requests that went on without it. */
+        /** Requests that were admitted without it. */
         passed: count,
         /** The last failure. */
         why: z.string().max(WHY_LENGTH),
@@ -40,7 +43,7 @@ export const extensionSchema = z.object({
       z.object({
         /** `HOST:PORT` */
         server: z.string().max(512),
-        /** Absent if it has ended already. */
+        /** The validity period; absent if the certificate has already expired. */
         life: z.object({ fromMs: z.number(), untilMs: z.number() }).optional(),
       }),
     )
@@ -55,7 +58,7 @@ export interface ExtensionMemory {
   readonly onCall: (call: WebhookCall) => void;
   readonly onConversion: HearConverter;
   readonly sawCertificate: SawCertificate;
-  /** Undefined if there is nothing to tell. */
+  /** Undefined if there is nothing to report. */
   readonly tell: () => ExtensionAccount | undefined;
 }
 

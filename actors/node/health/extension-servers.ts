@@ -1,4 +1,5 @@
-// All servers of users that peers call, by the objects that name them. Pure.
+// Lists the extension servers that peers call (webhooks and aggregated API servers), with the objects that name them.
+// Pure.
 
 import { addressOf } from '../../admission/webhooks/webhook-client.ts';
 import type {
@@ -19,9 +20,9 @@ export interface ExtensionServer {
   readonly server: string;
   /** Absent for API servers. The id is the one by which its failures are remembered. */
   readonly webhook?: { readonly id: string; readonly title: string };
-  /** Whether all goes on if the object is deleted. */
+  /** Whether the object can be deleted without harm. */
   readonly isDispensable?: boolean;
-  /** Of an API server that does not answer. */
+  /** Set for an API server that does not answer. */
   readonly away?: { readonly since: string | undefined; readonly why: string | undefined };
 }
 

@@ -9,7 +9,7 @@ export interface Finding {
   readonly severity: 'fault' | 'note';
   /** The names of the peers concerned. */
   readonly peers: readonly string[];
-  /** What it is about, if its peers do not tell it from others: the same for as long as the same is wrong. */
+  /** Identifies the subject if `peers` is not enough. It stays the same for as long as the same problem lasts. */
   readonly about?: string;
   readonly sentence: string;
   readonly remedy?: string;

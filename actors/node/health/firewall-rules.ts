@@ -1,8 +1,8 @@
-// What a firewall refuses by default, judged by each chain's hook, its policy and its last rule. Pure.
+// Detects default-deny host firewalls, from each chain's hook, policy and last rule. Pure.
 
 /** A base chain of nftables, or INPUT or FORWARD of iptables. */
 export interface BaseChain {
-  /** As people find it: `inet filter forward`, or `FORWARD of iptables`. */
+  /** The name shown to users: `inet filter forward`, or `FORWARD of iptables`. */
   readonly name: string;
   readonly hook: string;
   readonly policyDrops: boolean;
@@ -15,7 +15,7 @@ export interface BaseChain {
 const CATCH_ALL =
   /^(-j (DROP|REJECT)\b|(counter( packets \d+ bytes \d+)? |log( prefix "[^"]*")? )*(drop|reject)\b)/;
 const MAY_ACCEPT = /\b(accept|jump|goto|vmap|queue)\b|-[jg] (?!DROP|REJECT|LOG)/;
-/** Rules for connections that exist let no new one through. */
+/** Rules for established connections let no new one through. */
 const ESTABLISHED_ONLY = /^(?!.*\bnew\b).*\bestablished\b/i;
 /** The rules that the peer adds carry its name. */
 const OURS = /comment "?skein\b/;

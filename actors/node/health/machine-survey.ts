@@ -1,4 +1,4 @@
-// The facts about its machine that a peer reports to the doctor, and the port that collects them.
+// The facts about its machine that a peer reports to `skein doctor`, and the port that collects them.
 
 import { z } from 'zod';
 import { probeResultSchema } from './probe-result.ts';
@@ -14,7 +14,7 @@ export const machineSchema = z.object({
   sockets: z.array(z.object({ path, answers: z.boolean() })).max(8),
   /** Why the peer is in safe mode; absent when it is not. */
   safeMode: z.string().max(1_024).optional(),
-  /** Why pods run as processes although nobody chose that, and whether the peer is a service. */
+  /** Why pods run as processes although that was not configured, and whether the peer runs as a system service. */
   noEngine: z.object({ why: z.string().max(1_024), isService: z.boolean() }).optional(),
   /** The configurations of pod networks (CNI), and whether their directory contains any programs. */
   networks: z
@@ -26,11 +26,11 @@ export const machineSchema = z.object({
   forwards: z.boolean().optional(),
   /** Why pods here cannot reach Services by their cluster addresses; absent when they can. */
   serviceRange: z.string().max(512).optional(),
-  /** Which of its networks is in the way of pods of other machines; absent when none is. */
+  /** Which of the machine's networks conflicts with the pod ranges of other machines; absent when none does. */
   podRange: z.string().max(512).optional(),
   /** Why pods here have no network yet; absent when they have one. */
   podNetwork: z.string().max(512).optional(),
-  /** How full packets fare to machines that are not reached as well as they could be. */
+  /** The results of MTU-sized probes to machines whose path is not the best possible. */
   podWays: z
     .array(
       z.object({
@@ -39,7 +39,7 @@ export const machineSchema = z.object({
         mtu: count,
         isOpen: z.boolean(),
         hasWire: z.boolean(),
-        /** Peers of the first release with a network of pods do not tell. */
+        /** Not reported by peers of the first release that had a pod network. */
         port: count.optional(),
       }),
     )
@@ -47,34 +47,34 @@ export const machineSchema = z.object({
     .optional(),
   /** The kernel's port range for outgoing connections. */
   outgoingPorts: z.tuple([count, count]).optional(),
-  /** The time for a small write with a sync on the log's disk: the median of a few, in ms. */
+  /** The time for a small write and fsync on the Raft log's disk: the median of a few, in ms. */
   syncMs: z.number().nonnegative().optional(),
-  /** What this machine, or the control group of the peer, has of memory, and what its disk has left. */
+  /** The memory of this machine or of the peer's cgroup, and the free disk space. */
   memoryBytes: count.optional(),
   freeBytes: count.optional(),
   /** Whether a time service has set the clock. */
   isTimeSet: z.boolean().optional(),
-  /** Whether the kernel has the file system that engines stack images with. */
+  /** Whether the kernel has overlayfs, which engines use for image layers. */
   hasOverlay: z.boolean().optional(),
   /** The types of volumes whose program is missing, such as `nfs`; absent where none is. */
   unmountable: z.array(z.string().max(32)).max(8).optional(),
   /** The types of volumes whose module the kernel neither has nor can load; absent where there is none. */
   withoutModule: z.array(z.string().max(32)).max(8).optional(),
-  /** The peer's ports that a firewall which refuses by default has no rule for. */
+  /** The peer's ports that a default-deny firewall has no rule for. */
   closedPorts: z.array(count).max(8).optional(),
-  /** Whether a firewall refuses what the machine passes on, such as packets to pods. */
+  /** Whether a firewall denies forwarded packets, such as those to pods. */
   refusesForwarding: z.boolean().optional(),
   /** The chain of a firewall that refuses all new connections to pods. */
   blockingChain: path.optional(),
   /** The local PersistentVolumes of this node whose directory is not on this machine. */
   missingVolumes: z.array(path).max(64).optional(),
   lastProbe: probeResultSchema.optional(),
-  /** What could not be kept of logs; absent when all was. */
+  /** Pod logs that were lost; absent if none were. */
   logLosses: z
     .object({
-      /** Of how many containers lines were lost within the last hour. */
+      /** How many containers lost lines within the last hour. */
       logs: count,
-      /** How old the newest lines were that had to make room within the last day. */
+      /** The age of the newest lines that were evicted for space within the last day. */
       deletedAgeMs: z.number().nonnegative().optional(),
       /** The namespaces that took most of the archive then. */
       largest: z

@@ -17,7 +17,7 @@ const NETWORKS = '/etc/cni/net.d';
 const NETWORK_PROGRAMS = ['/opt/cni/bin', '/usr/lib/cni', '/usr/libexec/cni'];
 const CONTROL_GROUPS = '/sys/fs/cgroup';
 const CONNECT_MS = 500;
-/** For each program that is asked. */
+/** The timeout for each program that the survey runs. */
 const PROGRAM_MS = 900;
 const PROGRAM_LIMIT_BYTES = 16 << 20;
 const SYNCS = 5;
@@ -28,7 +28,7 @@ const SYNC_TIMEOUT_MS = 2_000;
 
 /** What a peer knows of its machine. */
 export interface SurveyedPlace {
-  /** On the disk of the zone's log. */
+  /** A directory on the disk of the Raft log. */
   readonly directory: string;
   /** Where container engines listen. */
   readonly sockets: readonly string[];
@@ -63,7 +63,7 @@ export async function surveyMachine(
   };
 }
 
-/** What a program of this machine says; undefined where it is missing or refuses. */
+/** The output of a program; undefined if it is missing or fails. */
 async function said(program: string, ...words: readonly string[]): Promise<string | undefined> {
   try {
     const limits = { timeout: PROGRAM_MS, maxBuffer: PROGRAM_LIMIT_BYTES };
@@ -167,7 +167,7 @@ const list = (path: string): readonly string[] => {
   }
 };
 
-/** Loaded, built in, or there to be loaded. */
+/** Whether the module is loaded, built in, or available to load. */
 const hasModule = (name: string): boolean =>
   existsSync(`/sys/module/${name}`) ||
   ['modules.builtin', 'modules.dep'].some(

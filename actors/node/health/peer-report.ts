@@ -1,4 +1,4 @@
-// One peer's report to the doctor: its links to the others, its clock, its version. Small at any size of cluster.
+// One peer's report for `skein doctor`: its links to other peers, its clock and its version. Small at any cluster size.
 
 import type { Store } from '../../../consensus/index.ts';
 import type { LinkReport, Member, Mesh, PeerId } from '../../../mesh/index.ts';
@@ -50,7 +50,7 @@ const accountSchema = z.object({
   machine: machineSchema.optional(),
   /** Slow writes to its Raft log. */
   slowDisk: z.object({ hangingMs: count, recent: count, longestMs: count }).optional(),
-  /** What is wrong with webhooks and other servers of users. */
+  /** Problems with users' webhooks and other extension servers. */
   extensions: extensionSchema.optional(),
   /** The open watches of its API, and the namespaces and users that hold the most. */
   watches: z

@@ -1,4 +1,4 @@
-// One blob on its way to this machine: from one source after the other, and at once on to all who read it.
+// Downloads one blob, trying one source after another, and streams it to all readers as it arrives.
 //
 //   source --> file, hash --> readers
 //      \-- breaks off: goes on from there, with the next source if need be
@@ -26,7 +26,7 @@ export interface BlobArrival {
   /** Waits until the size is known. Reading ends with `corrupt` if what was read turns out to be wrong. */
   readonly open: (offset: number) => Promise<Result<OpenBlob>>;
   readonly phase: () => 'arriving' | 'whole' | 'failed';
-  /** Whether it waits for another peer that may wait for this one. */
+  /** Whether the download is waiting for another peer, which may in turn be waiting for this one. */
   readonly asksFetcher: () => boolean;
 }
 
@@ -40,7 +40,7 @@ export function beginArrival(
   let sizeBytes: number | undefined;
   let phase: ReturnType<BlobArrival['phase']> = 'arriving';
   let failure = new SkeinError('not-found', `nobody has ${digest}`);
-  /** Grows when all that had arrived was wrong. Whoever has read some of it has to forget that. */
+  /** Incremented when the received bytes turn out to be corrupt. Readers must then discard what they have read. */
   let attempt = 0;
   let asked: BlobSource | undefined;
   let waiting: (() => void)[] = [];
@@ -81,7 +81,7 @@ export function beginArrival(
       tell();
     }
   };
-  /** Whether the blob is whole now. Goes on while the source gives anything. */
+  /** Returns whether the blob is now complete. Continues as long as the source makes progress. */
   const takeFrom = async (source: BlobSource): Promise<boolean> => {
     let isAllItsOwn = hereBytes === 0;
     for (;;) {
@@ -103,14 +103,15 @@ export function beginArrival(
         await startOver();
       } else if (hereBytes > before) continue;
       else if (hereBytes === before) return false;
-      // It began again. What came before this source may have been wrong: from another one, or since a power cut.
+      // The download restarted. The bytes from before this source may have been corrupt: from another source, or after
+      // a power failure.
       if (isAllItsOwn) return false;
       isAllItsOwn = true;
     }
   };
   const run = async (): Promise<void> => {
     await readAgain();
-    // Registries answer with an error when they are asked for what follows the last byte.
+    // Registries return an error for a range that starts after the last byte.
     if (hereBytes > 0 && isRight()) {
       sizeBytes = hereBytes;
       phase = 'whole';
@@ -135,14 +136,14 @@ export function beginArrival(
   const read = async function* (offset: number): AsyncGenerator<Uint8Array> {
     const begun = attempt;
     for (let at = offset; ;) {
-      // Whatever the sources have said since: what was read is wrong.
+      // The bytes already read are corrupt, whatever the sources have returned since.
       if (attempt !== begun) {
         throw new SkeinError('corrupt', `other bytes than ${digest} had come`);
       }
       const isWhole = phase === 'whole';
       const readyBytes = isWhole ? sizeBytes! : Math.min(hereBytes, sizeBytes! - HELD_BYTES);
       if (phase === 'failed') throw failure;
-      // Many small pieces would cost much more than they are earlier.
+      // Many small reads would cost much more than their lower latency is worth.
       const leastBytes = isWhole ? 1 : PIECE_BYTES;
       if (readyBytes - at >= leastBytes) {
         const piece = await file.read(at, Math.min(PIECE_BYTES, readyBytes - at));

@@ -1,4 +1,4 @@
-// All blobs that are on their way to this machine, each once, and those that came just now.
+// Tracks this machine's blob downloads, one per digest, and briefly caches finished ones.
 
 import { createSingleFlight } from '../../../runtime/index.ts';
 import type { Clock, Result, Timer } from '../../../runtime/index.ts';
@@ -7,7 +7,10 @@ import { beginArrival } from './blob-download.ts';
 import type { BlobArrival, BlobSource } from './blob-download.ts';
 import type { BlobFile, BlobFiles } from './blob-files.ts';
 
-/** Machines that start the same pods ask within this time. Then the engines have it, and the file goes. */
+/**
+ * Machines that start the same pods ask within this time. After that the engines have the blob, and the file is
+ * deleted.
+ */
 const KEPT_MS = 60_000;
 const TIDY_MS = 15_000;
 
@@ -19,7 +22,7 @@ interface Held {
 }
 
 export interface BlobArrivals {
-  /** Joins the arrival that there is, or begins one from these sources. */
+  /** Joins the existing download, or starts one from these sources. */
   readonly follow: (
     digest: string,
     sources: readonly BlobSource[],
@@ -33,14 +36,14 @@ export function createBlobArrivals(files: BlobFiles, clock: Clock): BlobArrivals
   const held = new Map<string, Held>();
   const beginning = createSingleFlight<Held>();
   let timer: Timer | undefined;
-  /** What an earlier run of this peer left, unless somebody has asked for it since. */
+  /** Files left by a previous run of this peer that have not been requested since. */
   const left = new Set<string>();
   const startedMs = clock.monotonicMs();
   const begin = async (digest: string, sources: readonly BlobSource[]): Promise<Held> => {
     left.delete(digest);
     const known = held.get(digest);
     if (known !== undefined && known.arrival.phase() !== 'failed') return known;
-    // What arrived before goes on from there.
+    // The new download resumes from the bytes already received.
     await known?.file.close();
     const file = await files.open(digest);
     const arrival = beginArrival(digest, file, sources);

@@ -1,11 +1,11 @@
-// The port to the files in which blobs arrive on this machine.
+// The port for the files that blobs are downloaded to.
 
 export interface BlobFile {
-  /** What an earlier run of this peer left of it. */
+  /** The bytes left by a previous run of this peer. */
   readonly firstBytes: number;
   /** Written in order, from any offset. */
   readonly write: (bytes: Uint8Array, at: number) => Promise<void>;
-  /** At least one byte, and at most so many. */
+  /** Reads at least one byte, and at most `most`. */
   readonly read: (at: number, most: number) => Promise<Uint8Array>;
   readonly clear: () => Promise<void>;
   readonly close: () => Promise<void>;

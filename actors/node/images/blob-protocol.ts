@@ -1,4 +1,4 @@
-// How peers give each other blobs: a question, a line of JSON as the answer, then the bytes.
+// The peer-to-peer blob transfer protocol: a request, a line of JSON as the response, then the bytes.
 //
 //   asks: digest, offset  -->  {"sizeBytes":…}\n bytes …        one byte back for each piece that was taken
 
@@ -14,7 +14,7 @@ import { createYieldingWindow } from './congestion-window.ts';
 export const BLOB_PROTOCOL = '/skein/image-blob/1';
 const PIECE_BYTES = 64 * 1024;
 const LINE_LIMIT_BYTES = 4 * 1024;
-/** Longer than a slow line takes for what a peer sends at once. */
+/** Longer than a slow link takes to carry what a peer sends at once. */
 const SILENCE_LIMIT_MS = 5 * 60_000;
 const END_OF_LINE = 10;
 
@@ -22,7 +22,7 @@ const text = z.string().min(1).max(512);
 const question = z.object({
   digest: z.string().refine(isDigest),
   offset: z.number().int().nonnegative(),
-  /** With it, the other peer fetches the blob if it has to. */
+  /** If given, the other peer fetches the blob from this registry when it does not have it. */
   from: z
     .object({
       registry: text,
@@ -37,7 +37,7 @@ export type BlobQuestion = z.infer<typeof question>;
 type Answer = { readonly sizeBytes: number } | { readonly code: ErrorCode; readonly why: string };
 type Chunks = Pick<AsyncIterator<Buffer>, 'next'>;
 
-/** Asks another peer. Errors: those of that peer, unavailable, and timeout for one that goes silent. */
+/** Requests a blob from another peer. Errors: those of that peer, unavailable, and timeout if it stops sending. */
 export async function askForBlob(
   mesh: Pick<Mesh, 'openStream'>,
   peer: string,
@@ -62,7 +62,7 @@ export async function askForBlob(
   }
 }
 
-/** A peer may hang although its link lives, and the next one would never be asked. */
+/** Adds an idle timeout: a peer may hang while its link is up, and the next source would never be tried. */
 function impatient(stream: Duplex, clock: Pick<Clock, 'setTimer'>): Chunks {
   const chunks = stream[Symbol.asyncIterator]() as AsyncIterator<Buffer>;
   const giveUp = (): void =>
@@ -117,7 +117,7 @@ async function* acknowledged(
   }
 }
 
-/** Answers one question of another peer. */
+/** Serves one blob request from another peer. */
 export async function giveBlob(
   stream: Duplex,
   header: unknown,
@@ -125,7 +125,7 @@ export async function giveBlob(
   clock: Pick<Clock, 'monotonicMs'>,
 ): Promise<void> {
   const asked = question.safeParse(header);
-  // Also after an error, such as that of a full disk, the other peer must not go on waiting.
+  // The other peer must not be left waiting after an error, such as a full disk.
   const found = asked.success
     ? await find(asked.data).catch((error: unknown) => failed(asSkeinError(error)))
     : failed(new SkeinError('invalid', 'this question for a blob is malformed'));

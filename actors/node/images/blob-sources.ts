@@ -1,11 +1,11 @@
-// Whom a peer asks for a blob, one after the other. Pure.
+// The order of sources from which a peer requests a blob. Pure.
 //
 //   who has the image --> the peer whose turn it is to fetch, and a second one --> the registry, from here
 //   while the registry is away: who has the image --> everybody else
 
 import { createHash } from 'node:crypto';
 
-/** Who has an image has all of it, in general. */
+/** A peer that has an image usually has all of its blobs. */
 const HOLDERS_LIMIT = 3;
 const FETCHERS_LIMIT = 2;
 const KEEPERS_LIMIT = 2;
@@ -14,9 +14,9 @@ const OTHERS_LIMIT = 32;
 export interface BlobWish {
   readonly digest: string;
   readonly self: string;
-  /** All peers that live and have a container engine, this one included. */
+  /** All live peers that have a container engine, this one included. */
   readonly peers: readonly string[];
-  /** Those that are known to have the image, the best first. */
+  /** The peers known to have the image, best first. */
   readonly holders: readonly string[];
   readonly isRegistryAway: boolean;
 }
@@ -25,7 +25,7 @@ export type BlobStep =
   | { readonly type: 'peer'; readonly peer: string; readonly mayFetch: boolean }
   | { readonly type: 'registry' };
 
-/** All peers that know the same peers come to the same order, and each blob to another one. */
+/** Rendezvous hashing: all peers with the same member list compute the same order, which differs for each blob. */
 const inTurn = (digest: string, peers: readonly string[]): readonly string[] =>
   peers
     .map((peer) => ({
@@ -35,7 +35,7 @@ const inTurn = (digest: string, peers: readonly string[]): readonly string[] =>
     .sort((a, b) => (a.weight < b.weight ? -1 : 1))
     .map(({ peer }) => peer);
 
-/** The peers that keep an image that somebody loaded. */
+/** The peers that store an image that a user has loaded. */
 export const keepersOf = (digest: string, peers: readonly string[]): readonly string[] =>
   inTurn(digest, peers).slice(0, KEEPERS_LIMIT);
 
@@ -58,7 +58,7 @@ export function blobOrder(wish: BlobWish): readonly BlobStep[] {
   }
   const first = turns.slice(0, FETCHERS_LIMIT);
   const own = first.indexOf(self);
-  // Whoever comes after this peer would only do what it can do itself.
+  // Peers ranked after this one would only do what it can do itself.
   const fetchers = own === -1 ? first : first.slice(0, own);
   return [
     ...given,

@@ -1,16 +1,17 @@
-// How much of a transfer may be on its way at once, so that it fills a line but no queue: others would wait in that. Pure.
+// A delay-based congestion window for blob transfers: fills the link without building a queue that would delay other
+// traffic. Pure.
 //
 //   answers come as fast as ever --> a little more        answers come late --> half
 
-/** What a transfer may add to the way of everybody else. */
+/** The queueing delay that a transfer may add to other traffic. */
 const DELAY_MS = 40;
 const PIECES_LIMIT = 64;
-/** A way can become longer, so its shortest time is forgotten. */
+/** A path can get slower, so its minimum round trip expires. */
 const FORGET_MS = 30_000;
 
 export interface YieldingWindow {
   readonly pieces: () => number;
-  /** A piece was taken so long after it was sent. */
+  /** Records that a chunk was acknowledged `tookMs` after it was sent. */
   readonly taken: (tookMs: number, nowMs: number) => void;
 }
 
@@ -29,7 +30,7 @@ export function createYieldingWindow(): YieldingWindow {
       if (tookMs - shortestMs <= DELAY_MS) {
         pieces = Math.min(PIECES_LIMIT, pieces + 1);
       } else if (nowMs - halvedAtMs > tookMs) {
-        // What was sent before is late as well, and says nothing new.
+        // Chunks already in flight will be late too, and carry no new signal.
         pieces = Math.max(1, pieces / 2);
         halvedAtMs = nowMs;
       }

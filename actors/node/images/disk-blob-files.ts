@@ -1,4 +1,4 @@
-// Files for blobs that arrive, in one directory.
+// Adapter: stores blob downloads as files in one directory.
 
 import { constants } from 'node:fs';
 import { mkdir, open, readdir, rm } from 'node:fs/promises';
@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { isDigest } from '../../objects/images/engine-content.ts';
 import type { BlobFiles } from './blob-files.ts';
 
-/** Colons are no part of file names everywhere. */
+/** Not every file system allows colons in names. */
 const fileOf = (digest: string): string => digest.replace(':', '-');
 
 export function createDiskBlobFiles(directory: string): BlobFiles {

@@ -1,4 +1,4 @@
-// Blobs of loaded images as files of one directory. What is not whole yet has an ending.
+// Adapter: stores the blobs of loaded images as files in one directory. Incomplete files have a suffix.
 
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';

@@ -1,4 +1,4 @@
-// Asks registries over HTTPS, and over HTTP where a mirror's URL says so.
+// Adapter: an OCI registry client over HTTPS, or over HTTP if a mirror's URL says so.
 //
 //   question -> 401, who gives tokens -> token, with or without credentials -> question again
 
@@ -10,9 +10,9 @@ import type { OpenBlob } from '../../objects/images/engine-content.ts';
 import { MANIFEST_TYPES, readBody, readManifest } from './manifest.ts';
 import type { Registries, RegistryPlace } from './registry.ts';
 
-/** Whoever does not answer by then is away. */
+/** A server that does not answer by then counts as unreachable. */
 const ANSWER_LIMIT_MS = 8_000;
-/** A server that sends nothing for so long has hung up. */
+/** A server that sends nothing for this long counts as disconnected. */
 const SILENCE_LIMIT_MS = 30_000;
 /** For the response that contains a token. */
 const TOKEN_LIMIT_BYTES = 256 * 1024;
@@ -30,11 +30,11 @@ interface Asked {
 /** An answer whose body is still to be read. */
 interface Answered {
   readonly response: Response;
-  /** To be called whenever bytes came. */
+  /** Call this whenever bytes arrive, to reset the idle timeout. */
   readonly heard: () => void;
 }
 
-/** A mirror with the registry's own name says how to reach it: a site may have one without a certificate. */
+/** A mirror with the registry's own name says how to reach the registry, which may have no certificate. */
 const isOwn = (url: string, registry: string): boolean =>
   new URL(url).host === registry.toLowerCase();
 
@@ -45,13 +45,13 @@ function serversOf({ registry, mirrors }: RegistryPlace): readonly string[] {
 }
 
 export function createHttpsRegistries(): Registries {
-  /** Asks one server after the other until one has it. If none has, the registry itself says why. */
+  /** Tries each server in turn until one has it. If none does, the error is the registry's own. */
   const ask = async (place: RegistryPlace, asked: Asked): Promise<Result<Answered>> => {
     let why: SkeinError | undefined;
     let isHeard = false;
     const servers = serversOf(place);
     for (const server of servers) {
-      // A mirror is no place for the secret of a pod.
+      // A pod's credentials are never sent to a mirror.
       const shown = server === servers.at(-1) ? place : { ...place, credentials: undefined };
       try {
         const answer = await askServer(server, shown, asked);
@@ -62,7 +62,7 @@ export function createHttpsRegistries(): Registries {
         why = new SkeinError('unavailable', `${server}: ${causeOf(error)}`);
       }
     }
-    // A mirror that lacks an image, or is away, says nothing about the registry.
+    // A mirror that lacks an image, or is unreachable, says nothing about the registry.
     return failed(new SkeinError(why!.code, why!.message, { isHeard }));
   };
   return {
@@ -93,7 +93,7 @@ export function createHttpsRegistries(): Registries {
       const { response } = found.value;
       if (response.status === NOTHING_FOLLOWS) {
         await response.body?.cancel();
-        // The caller has as much already, and finds out whether it is right.
+        // The caller already has that many bytes, and will verify them.
         const [, size] = /\/(\d+)$/.exec(response.headers.get('content-range') ?? '') ?? [];
         return ok({ sizeBytes: Number(size ?? 0), bytes: onePiece(new Uint8Array()) });
       }
@@ -164,7 +164,7 @@ async function send(
   return { response, heard };
 }
 
-/** The header for a second try; undefined when there is nothing better to say. */
+/** The Authorization header for a second attempt; undefined if there is nothing better to send. */
 async function authorize(
   server: string,
   { credentials, repository }: RegistryPlace,
@@ -235,7 +235,7 @@ async function* without(
   }
 }
 
-/** What lies behind `fetch failed`. */
+/** The underlying cause of a `fetch failed` error. */
 function causeOf(error: unknown): string {
   const { cause, message } = error as Error;
   return cause instanceof Error && cause.message !== '' ? cause.message : message;

@@ -1,4 +1,4 @@
-// Tells other peers which images this machine has, and asks them the same.
+// The protocol by which peers list each other's images.
 
 import type { Duplex } from 'node:stream';
 import { z } from 'zod';
@@ -17,7 +17,7 @@ const list = z.object({
   images: z.array(
     z.object({ id: z.string(), names: z.array(z.string()), sizeBytes: z.number().nonnegative() }),
   ),
-  /** The names of loaded images that this peer keeps as a whole. */
+  /** The names of the loaded images that this peer stores completely. */
   loaded: z.array(z.string()).default([]),
 });
 export type ImageList = Readonly<z.infer<typeof list>>;

@@ -1,4 +1,4 @@
-// Takes the blobs of an image that somebody brings, piece by piece, and says when it is whole.
+// Receives the blobs of an image that a user uploads, chunk by chunk, and checks that the image is complete.
 
 import { asSkeinError, failed, ok, SkeinError } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
@@ -7,7 +7,7 @@ import type { KeptBlobs } from './loaded-blobs.ts';
 import { MANIFEST_LIMIT_BYTES, partsOf, readManifest } from './manifest.ts';
 import type { Part } from './manifest.ts';
 
-/** In all manifests of an image together. Each costs a look at the disk. */
+/** In all manifests of an image together. Each costs a disk access. */
 const DESCRIPTORS_LIMIT = 20_000;
 
 export interface ImagePiece {
@@ -18,7 +18,7 @@ export interface ImagePiece {
   readonly bytes: Uint8Array;
 }
 
-/** Returns how much of the blob is here. An empty piece only asks. */
+/** Returns how much of the blob is here. An empty chunk only queries that. */
 export async function takePiece(kept: KeptBlobs, piece: ImagePiece): Promise<Result<number>> {
   const { digest, sizeBytes, offset, bytes } = piece;
   const whole = await kept.size(digest);
@@ -42,7 +42,7 @@ async function manifestOf(kept: KeptBlobs, digest: string): Promise<readonly Par
 }
 
 /**
- * All blobs of an image that is here. Platforms whose manifest is missing are left out, as files mostly have one only.
+ * All blobs of a stored image. Platforms whose manifest is missing are left out, as most image files have only one.
  * Errors: invalid, which names what is missing; too-large.
  */
 export async function blobsOf(

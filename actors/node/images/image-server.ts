@@ -1,4 +1,4 @@
-// The port through which the container engine of this machine asks for images.
+// The port for the local registry server from which this machine's container engine pulls images.
 
 import type { DoorRequest } from './registry-request.ts';
 
@@ -14,7 +14,10 @@ export interface ImageDoor {
   readonly close: () => void;
 }
 
-/** Only this machine reaches it. A body that breaks off ends the connection, so that nobody takes it for the whole. */
+/**
+ * Only this machine can reach the server. If a body fails midway the connection is aborted, so that it is not taken as
+ * complete.
+ */
 export type OpenImageDoor = (
   answer: (request: DoorRequest) => Promise<DoorAnswer>,
 ) => Promise<ImageDoor>;

@@ -1,22 +1,22 @@
-// The port to blobs of loaded images, which stay on this machine until their images are taken away.
+// The port for the blobs of loaded images, which stay on this machine until their images are removed.
 
 import type { Result } from '../../../runtime/index.ts';
 import type { OpenBlob } from '../../objects/images/engine-content.ts';
 
 export interface KeptBlobs {
-  /** Undefined unless it is here as a whole. */
+  /** Undefined unless the blob is complete. */
   readonly size: (digest: string) => Promise<number | undefined>;
-  /** How much has come, of one that is not whole. */
+  /** The bytes received so far of an incomplete blob. */
   readonly begun: (digest: string) => Promise<number>;
   /** Errors: not-found. */
   readonly open: (digest: string, offset: number) => Promise<Result<OpenBlob>>;
   /**
-   * Adds a piece to what came before, and returns how much there is. Errors: conflict, if the piece does not begin
-   * where the last one ended.
+   * Appends a chunk, and returns the size so far. Errors: conflict, if the chunk does not begin where the last one
+   * ended.
    */
   readonly add: (digest: string, offset: number, bytes: Uint8Array) => Promise<Result<number>>;
-  /** From now on it is whole. Errors: corrupt, if its hash is another. Then it has to come again. */
+  /** Marks the blob as complete. Errors: corrupt, if its hash does not match; it must then be sent again. */
   readonly finish: (digest: string) => Promise<Result<void>>;
-  /** Removes all but these, and what came within the last day: its image may still be on its way. */
+  /** Removes all blobs except these and those received within the last day, whose image may still be uploading. */
   readonly removeOthers: (digests: ReadonlySet<string>) => Promise<void>;
 }

@@ -1,4 +1,5 @@
-// Keeps loaded images at two peers: this one gets what it should have, and lets go of what nobody wants any more.
+// The actor that replicates loaded images to two peers: fetches the blobs that this peer should store, and deletes
+// unused ones.
 //
 //   a look each minute, or when images come and go --> get one blob after the other --> look again
 
@@ -11,7 +12,7 @@ import { takePiece } from './image-loading.ts';
 import type { KeptBlobs } from './loaded-blobs.ts';
 
 const LOOK_MS = 60_000;
-/** A machine that restarts keeps its turn so long. */
+/** A machine that is down remains a holder for this long, to allow for restarts. */
 const ABSENCE_MS = 10 * 60_000;
 
 export interface KeptImagesOptions {
@@ -21,7 +22,7 @@ export interface KeptImagesOptions {
   /** All peers with a container engine that have not left, and whether they live. */
   readonly peers: () => readonly { readonly peer: string; readonly isAlive: boolean }[];
   readonly ask: (digest: string, offset: number) => Promise<Result<OpenBlob>>;
-  /** Called when images come or go. Returns how to stop. */
+  /** Calls back when images are added or removed. Returns a function that stops watching. */
   readonly watch: (changed: () => void) => () => void;
 }
 
@@ -30,7 +31,7 @@ type KeptImagesMessage =
   | { readonly type: 'looked'; readonly outcome: Result<void> };
 
 interface KeptImagesState extends KeptImagesOptions {
-  /** Since when peers are away. */
+  /** Since when each peer has been down. */
   readonly goneMs: Map<string, number>;
   isBusy: boolean;
   /** Why an image was missing when that was logged last. */
@@ -60,7 +61,7 @@ export const keptImagesActor: Actor<KeptImagesMessage, KeptImagesState, KeptImag
   stopped: ({ stop }) => stop(),
 };
 
-/** In a zone that was restored from a backup, an image may be missing until somebody loads it again. */
+/** In a zone restored from a backup, an image may be missing until a user loads it again. */
 function tellOnce(
   state: KeptImagesState,
   outcome: Result<void>,
@@ -95,7 +96,7 @@ function look(state: KeptImagesState, ctx: Context<KeptImagesMessage>): void {
   );
 }
 
-/** An image that nobody has any more holds up no other. Throws the first reason. */
+/** An image that no peer has any more does not block the others. Throws the first error. */
 async function completeAll(state: KeptImagesState, own: readonly LoadedImage[]): Promise<void> {
   const missing: SkeinError[] = [];
   for (const image of own) {

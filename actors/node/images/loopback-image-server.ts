@@ -1,4 +1,4 @@
-// Listens on loopback for the container engine of this machine.
+// Adapter: the registry server on loopback for this machine's container engine.
 
 import { createServer } from 'node:http';
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -8,7 +8,7 @@ import { pipeline } from 'node:stream/promises';
 import type { DoorAnswer, OpenImageDoor } from './image-server.ts';
 
 const HOST = '127.0.0.1';
-/** Always the same where it is free, for people who look at what listens on their machine. */
+/** A fixed port if it is free, so that administrators can recognise it. */
 const USUAL_PORT = 7478;
 
 export const openLoopbackDoor: OpenImageDoor = async (answer) => {

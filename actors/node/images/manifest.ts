@@ -1,4 +1,5 @@
-// Manifests: their bytes, what kind each is, which only registries say beside it, and what it names. Pure.
+// Parses OCI and Docker image manifests: reads them within limits, infers their media type, and lists their
+// descriptors. Pure.
 
 import { z } from 'zod';
 import { SkeinError } from '../../../runtime/index.ts';
@@ -24,7 +25,7 @@ export async function readBody(
   what: string,
   limitBytes: number,
 ): Promise<Buffer> {
-  // One buffer that doubles: a list of pieces would grow with their number, and each may have one byte.
+  // One buffer that doubles: a list of chunks would grow with their number, and each may have one byte.
   let body = Buffer.alloc(0);
   let length = 0;
   for await (const piece of bytes) {
@@ -52,7 +53,7 @@ export async function readManifest(bytes: AsyncIterable<Uint8Array>): Promise<Bu
   return body;
 }
 
-/** Throws `invalid` for what is none. */
+/** Throws `invalid` if the text is not a manifest. */
 export function manifestType(text: string): string {
   const { mediaType, manifests } = JSON.parse(text) as Readonly<Record<string, unknown>>;
   if (typeof mediaType === 'string') {
@@ -79,7 +80,9 @@ const manifest = z.object({
   layers: descriptors,
 });
 
-/** What a manifest names: manifests for platforms, or configuration and layers. Undefined for what is none. */
+/**
+ * A manifest's descriptors: platform manifests, or configuration and layers. Undefined if the text is not a manifest.
+ */
 export function partsOf(text: string): readonly Part[] | undefined {
   // One descriptor at a time, so that the first invalid one ends the work.
   const partOf =

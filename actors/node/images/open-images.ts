@@ -1,4 +1,5 @@
-// Puts together what a peer needs to share images: registries, other peers, the door for its engine, the zone's memory.
+// Wires up peer-to-peer image sharing: registries, other peers, the local registry server, and the zone's record of
+// images.
 
 import { speaks } from '../../../consensus/index.ts';
 import type { Store } from '../../../consensus/index.ts';
@@ -34,7 +35,7 @@ export interface ImagePorts {
 }
 
 export interface SharedImagesParts extends ImagePorts {
-  /** With its content. */
+  /** The engine's image store, with access to its content. */
   readonly engine: ImageStore;
   readonly mesh: Pick<
     Mesh,
@@ -66,7 +67,7 @@ export async function openImages(parts: SharedImagesParts): Promise<SharedImages
       .members()
       .filter(({ peer, status, facts }) => {
         const isAlive = peer === mesh.self || status === 'alive';
-        // Before a peer has said how it runs pods, it may have images.
+        // A peer that has not advertised its drivers yet may have images.
         const hasEngine = facts.drivers?.includes('cri') ?? facts.isWitness !== true;
         return isAlive && hasEngine;
       })

@@ -1,4 +1,4 @@
-// Answers the container engine of this machine while it pulls, and other peers that ask for blobs.
+// Serves blobs to this machine's container engine during a pull, and to other peers.
 
 import {
   asSkeinError,
@@ -38,10 +38,10 @@ export interface PullWish {
 }
 
 interface OpenPull {
-  /** What the engine has to ask for, and with what. */
+  /** The image name that the engine must pull, and the credentials for it. */
   readonly name: string;
   readonly credentials: RegistryCredentials;
-  /** Returns the digests of which the engine has got damaged pieces. */
+  /** Returns the digests of the blobs of which the engine received corrupt bytes. */
   readonly close: () => readonly string[];
 }
 
@@ -61,7 +61,9 @@ export interface PullDeskOptions {
   /** Those that say they have this image. */
   readonly holders: (digest: string) => readonly string[];
   readonly mirrors: (registry: string) => readonly string[];
-  /** Whether a pod of that peer has an image from there. No peer can have others ask whatever it likes. */
+  /**
+   * Whether a pod of that peer uses an image from this repository. A peer cannot make others fetch arbitrary content.
+   */
   readonly isUsedBy: (peer: string, registry: string, repository: string) => boolean;
   readonly openDoor: OpenImageDoor;
   readonly clock: Clock;
@@ -71,7 +73,7 @@ export interface PullDeskOptions {
 interface Pull extends PullWish {
   readonly holders: readonly string[];
   readonly damaged: Set<string>;
-  /** Who gave the last blob probably has the next one. */
+  /** The peer that served the last blob probably has the next one. */
   giver?: string;
 }
 
@@ -145,7 +147,7 @@ export async function openPullDesk(options: PullDeskOptions): Promise<PullDesk> 
     return arrivals.follow(digest, [source], offset);
   };
 
-  /** This peer may hear of a new pod a moment after the one that runs it. */
+  /** This peer may see a new pod slightly later than the peer that runs it. */
   const usesSoon = async (peer: string, image: NonNullable<BlobQuestion['from']>) => {
     const untilMs = clock.monotonicMs() + HEARD_LIMIT_MS;
     while (!options.isUsedBy(peer, image.registry, image.repository)) {
@@ -162,7 +164,7 @@ export async function openPullDesk(options: PullDeskOptions): Promise<PullDesk> 
   return {
     open: (wish) => {
       const password = randomHex(random, PASSWORD_BYTES);
-      // In one order for all, the first would have to serve the whole zone.
+      // If all peers used the same order, the first holder would have to serve the whole zone.
       const holders = shuffled(random, options.holders(wish.digest));
       const pull: Pull = { ...wish, holders, damaged: new Set() };
       pulls.set(password, pull);
@@ -221,7 +223,7 @@ function blobAnswer(
   return { status: offset > 0 ? 206 : 200, headers, bytes: watched(bytes, damaged) };
 }
 
-/** The engine keeps what it has got, so it must be told when that was wrong. */
+/** The engine keeps partial downloads, so corrupt ones must be recorded. */
 async function* watched(
   bytes: AsyncIterable<Uint8Array>,
   damaged: () => void,

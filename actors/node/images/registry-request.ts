@@ -1,4 +1,4 @@
-// What the container engine of this machine asks, in the words of the registry protocol. Pure.
+// Parses the container engine's requests in the OCI distribution protocol. Pure.
 
 import { isDigest } from '../../objects/images/engine-content.ts';
 
@@ -16,7 +16,7 @@ export interface AskedBlob {
   readonly offset: number;
 }
 
-/** Undefined for a tag, and for whatever else only a real registry has. */
+/** Undefined for a tag, and for anything else that only a real registry serves. */
 export function askedBlob({ url, range }: DoorRequest): AskedBlob | undefined {
   const [, kind, digest = ''] = /^\/v2\/.+\/(manifests|blobs)\/([^/?]+)(?:\?|$)/.exec(url) ?? [];
   if (!isDigest(digest)) return undefined;
@@ -24,14 +24,17 @@ export function askedBlob({ url, range }: DoorRequest): AskedBlob | undefined {
   return { kind: kind as AskedBlob['kind'], digest, offset };
 }
 
-/** The password of basic authentication, by which a pull is known. */
+/** The basic authentication password, which identifies a pull. */
 export function passwordOf({ authorization = '' }: DoorRequest): string {
   const [, encoded = ''] = /^Basic (\S+)$/i.exec(authorization) ?? [];
   const text = Buffer.from(encoded, 'base64').toString();
   return text.slice(text.indexOf(':') + 1);
 }
 
-/** A name for the engine that tells people which image it is. Engines want lower case, and no port in the middle. */
+/**
+ * The name that the engine pulls, chosen so that users can recognise the image. Engines require lower case, and no port
+ * in the middle.
+ */
 export const doorName = (registry: string, repository: string): string => {
   const place = registry.toLowerCase().replace(/[^a-z0-9.]+/g, '-');
   return `${place.replace(/^[-.]+|[-.]+$/g, '')}/${repository}`;

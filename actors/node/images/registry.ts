@@ -1,4 +1,4 @@
-// The port to registries outside.
+// The port for external image registries.
 
 import type { Result } from '../../../runtime/index.ts';
 import type { OpenBlob } from '../../objects/images/engine-content.ts';
@@ -13,11 +13,11 @@ export interface RegistryPlace {
 }
 
 /**
- * Errors are those of the registry, whatever its mirrors say: unauthorized, not-found, and unavailable when it does not
- * answer, or only to say that it cannot now. Their `details.isHeard` says whether any server answered, such as a mirror.
+ * Errors are the registry's own, whatever its mirrors return: unauthorized, not-found, and unavailable if it does not
+ * answer or reports a temporary failure. `details.isHeard` says whether any server answered, such as a mirror.
  */
 export interface Registries {
-  /** The digest of what this tag or digest means there now. */
+  /** The digest that this tag or digest currently resolves to. */
   readonly resolve: (place: RegistryPlace, reference: string) => Promise<Result<string>>;
   readonly open: (
     place: RegistryPlace,

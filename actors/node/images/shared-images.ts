@@ -1,4 +1,4 @@
-// The images of this machine's engine, shared with those of other peers.
+// Peer-to-peer image pulls: wraps the engine's image store so that images come from other peers where possible.
 //
 //   pull --> the registry says which digest it is, and whether this pod may have it
 //              \--> the engine asks this peer for that digest --> other peers, or the one that fetches it
@@ -26,13 +26,13 @@ import type { LoadedImage } from '../../objects/images/loaded-images.ts';
 import type { PullDesk } from './pull-server.ts';
 import type { Registries, RegistryPlace } from './registry.ts';
 
-/** The engine may reach a registry that this peer does not: by a proxy or mirrors of its own. */
+/** The engine may reach a registry that this peer cannot, through its own proxy or mirrors. */
 const ENGINE_FIRST_MS = 3_000;
-/** Damaged bytes came from one peer, so another is asked. */
+/** If one peer sent corrupt bytes, another is tried. */
 const TRIES = 3;
-/** A pod with several images, or many pods, would wait for the same silence again and again. */
+/** How long an unreachable registry is skipped. Otherwise every image and pod would wait for the same timeout. */
 const AWAY_MS = 20_000;
-/** How containerd refuses a blob of which it has kept wrong bytes, such as from before a power cut. */
+/** containerd's error for a blob of which it has kept corrupt bytes, for example from before a power failure. */
 const WRONG_BLOB =
   /on ref "[a-z]+-(sha256:[0-9a-f]{64})": .*(?:unexpected commit digest|failed size validation)/;
 
@@ -43,12 +43,12 @@ export interface SharedImagesOptions {
   readonly settings: () => ImageSettings;
   /** Whether there are others to share with. */
   readonly hasOthers: () => boolean;
-  /** What the zone shows for pods that have no credentials for this image. */
+  /** The zone's default credentials, for pods that have none for this image. */
   readonly lent: (image: string) => RegistryCredentials | undefined;
-  /** Undefined unless somebody brought this image as a file. */
+  /** Undefined unless a user loaded this image from a file. */
   readonly loaded: (image: string) => Pick<LoadedImage, 'digest'> | undefined;
   readonly known: (image: string) => KnownImage | undefined;
-  /** Tells the zone; a failure changes nothing for this pull. */
+  /** Records the result in the store; a failure does not affect this pull. */
   readonly remember: (
     image: string,
     digest: string,
@@ -58,7 +58,7 @@ export interface SharedImagesOptions {
   readonly log: Logger;
 }
 
-/** Registries of this machine alone, which other peers do not mean by that name. */
+/** Registries local to this machine: on other peers the same name means another registry. */
 const isLocal = (registry: string): boolean =>
   /^(localhost|127\.\d+\.\d+\.\d+|\[::1\])(:\d+)?$/i.test(registry);
 
@@ -73,7 +73,8 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
     if (last !== undefined && clock.monotonicMs() < last.untilMs) return failed(last.error);
     const asked = await registries.resolve(place, reference);
     away.delete(place.registry);
-    // Whoever has trouble with one image may have the next one, and so may a mirror while nobody reaches the registry.
+    // A registry that fails for one image may still serve the next, and so may a mirror while the registry is
+    // unreachable.
     if (
       !asked.ok &&
       asked.error.code === 'unavailable' &&
@@ -86,9 +87,12 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
   /** Then a name may mean another image here than elsewhere, so the zone's tag resolutions are neither read nor written. */
   const isEngineOnly = async (registry: string): Promise<boolean> =>
     isLocal(registry) || (await engine.overridesRegistry?.(registry)) === true;
-  /** An image that came before the zone remembered any: others may need it when its registry is away. */
+  /**
+   * Records an image that was pulled before the zone recorded any, since other peers may need it when its registry is
+   * down.
+   */
   const notice = async (image: string, held: HeldImage): Promise<void> => {
-    // Without a digest it was built or imported here, and its name is no business of a registry.
+    // An image without a digest was built or imported here, and its name does not refer to a registry.
     if (held.digests.length === 0 || noticed.has(image) || known(image) !== undefined) return;
     noticed.add(image);
     if (options.loaded(image) !== undefined) return;
@@ -99,7 +103,7 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
     if (asked.ok && isSame(held, asked.value)) options.remember(image, asked.value, [undefined]);
   };
   let told = '';
-  /** An engine that cannot do it says so at each pull, and people need to read it once. */
+  /** An engine without support for this fails at every pull, but one log line is enough. */
   const tellOnce = (image: string, why: string): void => {
     if (why === told) return;
     told = why;
@@ -126,7 +130,7 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
         const found = await engine.find(image);
         if (!found.ok) return found;
         if (found.value !== undefined) {
-          // An engine may for a moment still have the name that the image came by.
+          // The engine may briefly still list the temporary name that the image was pulled under.
           const digests = found.value.digests.filter((one) => one !== pull.name);
           return ok({ ...found.value, digests });
         }
@@ -139,7 +143,10 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
     }
   };
   const pulling = createSingleFlight<Result<PulledImage>>();
-  /** Pods that start together share a pull: the first to end takes away the name by which the others would pull. */
+  /**
+   * Pods that start together share one pull. Otherwise the first to finish would remove the temporary name that the
+   * others need.
+   */
   const pullDigest: typeof pullOnce = (image, digest, place, isRegistryAway) => {
     const key = JSON.stringify([fullImageName(image), digest, isRegistryAway]);
     return pulling(key, () => pullOnce(image, digest, place, isRegistryAway));
@@ -171,7 +178,7 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
     return ok({ ...given.value, warning });
   };
 
-  /** Who else may have it is only asked for when it is to be remembered. */
+  /** Whether others may pull the image is checked only when it is about to be recorded. */
   const rememberFor = async (
     image: string,
     digest: string,
@@ -204,8 +211,8 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
         if (before.ok && isSame(before.value, brought.digest)) return ok(before.value);
         const given = await pullDigest(image, brought.digest, place, true);
         if (given.ok) return given;
-        // By that name, a registry may have something of a stranger. Only an engine that cannot get the loaded image
-        // asks there.
+        // A registry may have an unrelated image of that name. Only an engine that cannot get the loaded image pulls
+        // from there.
         if (given.error.code !== 'unsupported') return notHere(image, given.error);
       }
       if (await isEngineOnly(reference.registry)) {

@@ -1,4 +1,5 @@
-// Keeps the archive of this peer: remembers whose logs there are, keeps Events, and has packed what arrives.
+// The actor that manages this peer's pod log archive: records which pod each log belongs to, stores Events, and
+// schedules compression.
 //
 //   a log arrives --> much waits --> packed at once
 //                 `-> little waits --> packed in ten minutes, with what comes until then
@@ -13,14 +14,14 @@ import { keepersOf } from './event-holders.ts';
 import type { LogArchive } from './log-archive.ts';
 import { recordOfEvents, recordOfPod } from './pod-record.ts';
 
-/** As much as two files of a log. Starting a program for less would cost more than packing it. */
+/** The size of two log files. For less, starting a log worker would cost more than the compression itself. */
 const MUCH_BYTES = 16 * 1024 * 1024;
 const PACK_MS = 10 * 60_000;
-/** Logs that arrive in between wait for the next look. */
+/** Logs that arrive in between wait for the next check. */
 const LOOK_MS = 2_000;
-/** What could not be written down is tried again after this time. */
+/** A failed write is retried after this time. */
 const AGAIN_MS = 60_000;
-/** How often old logs are looked for, where they have an age limit. */
+/** How often to check for expired logs, if there is an age limit. */
 const AGE_MS = 3_600_000;
 
 export interface ArchiveOptions {
@@ -39,20 +40,20 @@ type ArchiveMessage =
   | { readonly type: 'pack' }
   | { readonly type: 'packed'; readonly report: Result<PackReport> }
   | { readonly type: 'aged' }
-  /** Something about this pod, or an event. */
+  /** A pod's record or an Event has been written. */
   | { readonly type: 'written'; readonly pod?: string; readonly outcome: Result<void> }
   | { readonly type: 'again' };
 
 interface ArchiveState extends ArchiveOptions {
-  /** What is remembered of each pod, as text. */
+  /** The stored record of each pod, as text. */
   readonly known: ReadonlyMap<string, string>;
   readonly work: 'none' | 'looking' | 'packing';
-  /** Something arrived during that work. */
+  /** More logs arrived while a task was running. */
   readonly isDue: boolean;
   readonly hasTimer: boolean;
-  /** The last packing failed, such as on a full disk. The next one waits for the timer. */
+  /** The last compression failed, for example on a full disk. The next one waits for the timer. */
   readonly isStuck: boolean;
-  /** The last writing failed, and that was told. */
+  /** The last write failed, and that was logged. */
   readonly isFull: boolean;
   readonly stop: () => void;
 }
@@ -77,7 +78,7 @@ export const archiveActor: Actor<ArchiveMessage, ArchiveState, ArchiveOptions> =
       ? archive.watch(() => ctx.self.tell({ type: 'arrived' }))
       : () => undefined;
     ctx.self.tell({ type: 'again' });
-    // What arrived while this peer was down.
+    // Handle logs that arrived while this peer was down.
     ctx.self.tell({ type: 'arrived' });
     if (archive.hasAgeLimit) ctx.self.tell({ type: 'aged' });
     const stop = (): void => {
@@ -103,7 +104,7 @@ export const archiveActor: Actor<ArchiveMessage, ArchiveState, ArchiveOptions> =
         const known = new Map(state.known);
         known.delete(message.uid);
         if (!state.archive.isKept) forget(state, message.uid, ctx);
-        // Its logs have come, also where nobody tells that.
+        // The pod's logs have arrived by now, even if no file watch has reported them.
         return look({ ...state, known }, ctx);
       }
       case 'event':
@@ -151,7 +152,7 @@ function forget({ archive }: ArchiveState, uid: string, ctx: Doing): void {
   );
 }
 
-/** A full disk is told once, and not for each pod and event. */
+/** A full disk is logged once, not for each pod and Event. */
 function written(
   state: ArchiveState,
   outcome: Result<void>,
@@ -206,7 +207,7 @@ function looked(state: ArchiveState, waiting: Result<number>, ctx: Doing): Archi
   return next;
 }
 
-/** A timer that runs already stays, or a busy peer would put it off for ever. */
+/** A running timer is not reset, or a busy peer would postpone compression forever. */
 function packLater(state: ArchiveState, ctx: Doing): ArchiveState {
   if (!state.hasTimer) ctx.after('pack', PACK_MS, { type: 'pack' });
   return { ...state, hasTimer: true };

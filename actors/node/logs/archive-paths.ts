@@ -1,14 +1,14 @@
-// The directories of the archive. Pure.
+// The directory layout of the pod log archive. Pure.
 
 import { join } from 'node:path';
 
 export interface ArchivePlaces {
-  /** Where logs arrive that their pods no longer need. */
+  /** Where log files are moved when their pods no longer need them. */
   readonly inbox: string;
   readonly packed: string;
-  /** What is remembered of pods, in one file for each. */
+  /** Pod records, one file per pod. */
   readonly pods: string;
-  /** Newest events, in one log for each namespace. */
+  /** The newest Events, in one log per namespace. */
   readonly events: string;
 }
 
@@ -19,17 +19,17 @@ export const archivePlaces = (directory: string): ArchivePlaces => ({
   events: join(directory, 'events'),
 });
 
-/** An archive for each other peer whose logs have a copy here. */
+/** Log replicas: one archive for each other peer whose logs are replicated here. */
 export const copiesIn = (directory: string): string => join(directory, 'copies');
 
-/** There, the files that the other peer still writes, so far as they came. */
+/** In such an archive, the received part of files that the other peer is still writing. */
 export const growingIn = (archive: string): string => join(archive, 'growing');
 
 export interface CopyPlaces extends ArchivePlaces {
   readonly peer: string;
   readonly place: string;
   readonly growing: string;
-  /** Whose they are. Its time says until when all is here that was written. */
+  /** The file that names the source peer. Its mtime is the time up to which the replica is complete. */
   readonly about: string;
 }
 
@@ -53,5 +53,5 @@ export interface LiveLog {
   readonly path: string;
 }
 
-/** The name of the container that a log of events stands for. */
+/** The container name used for a log of Events. */
 export const EVENTS_CONTAINER = 'events';

@@ -1,4 +1,4 @@
-// What a peer has its archivist do. Pure.
+// The tasks that a peer sends to its log worker, and their results. Pure.
 
 import type { LiveLog } from './archive-paths.ts';
 import type { NamespaceBytes } from './budget.ts';
@@ -10,18 +10,18 @@ export interface SearchTask {
   readonly directory: string;
   readonly live: readonly LiveLog[];
   readonly question: LogQuestion;
-  /** After this time it answers with what it has. */
+  /** After this time the worker returns partial results. */
   readonly withinMs: number;
 }
 
-/** Packs what has arrived, and deletes what is too old or too much. Answered with a PackReport. */
+/** Compresses the inbox, and deletes logs that are too old or over the budget. Answered with a `PackReport`. */
 export interface PackTask {
   readonly type: 'pack';
   readonly directory: string;
   readonly budgetBytes: number;
   /** Logs that ended before this are deleted, in milliseconds since the Unix epoch. */
   readonly keptSinceMs?: number | undefined;
-  /** The uids of pods that are still here: what is remembered of them stays. */
+  /** The uids of pods that are still on this node, whose records must stay. */
   readonly living: readonly string[];
 }
 
@@ -29,31 +29,31 @@ export interface PackReport {
   readonly packed: number;
   /** The bytes that were deleted for the budget or their age. */
   readonly deletedBytes: number;
-  /** When the newest lines were written that had to go for the budget. */
+  /** The time of the newest lines that were deleted to meet the budget. */
   readonly deletedToMs?: number | undefined;
   /** The bytes that the archive takes now. */
   readonly bytes: number;
-  /** The namespaces that took most, if logs had to go for the budget. */
+  /** The namespaces that used the most space, if logs were deleted to meet the budget. */
   readonly largest?: readonly NamespaceBytes[];
-  /** Why some files could not be packed. */
+  /** Why some files could not be compressed. */
   readonly trouble?: string | undefined;
 }
 
-/** Deletes half of the archive, because the disk is short. Answered with a ShrinkReport. */
+/** Deletes half of the archive, because of disk pressure. Answered with a `ShrinkReport`. */
 export interface ShrinkTask {
   readonly type: 'shrink';
   readonly directory: string;
 }
 
 export interface ShrinkReport {
-  /** 0 when there is too little to help. */
+  /** 0 if the archive is too small for that to help. */
   readonly deletedBytes: number;
   readonly deletedToMs?: number | undefined;
 }
 
 export type ArchiveTask = SearchTask | PackTask | ShrinkTask;
 
-/** What follows the answer to each task. */
+/** The document that ends the response to each task. */
 export type TaskEnd = { readonly done: true } | { readonly failed: string };
 
 export const isTaskEnd = (value: unknown): value is TaskEnd =>

@@ -1,4 +1,4 @@
-// Decides which logs go when the archive is too large. Pure.
+// Decides which pod logs to evict when the archive exceeds its budget. Pure.
 //
 // The largest namespace gives first, in it the largest workload, and of that the oldest file. So neither a chatty
 // workload nor a namespace with many workloads can push out the history of others.
@@ -20,10 +20,10 @@ export interface NamespaceBytes {
 /** How many namespaces `skein doctor` names. */
 const NAMED_LIMIT = 3;
 
-/** Each search lists all files, and each packing too. Short-lived pods write many small ones. */
+/** Every search and every compression run lists all files, and short-lived pods write many small ones. */
 const FILES_LIMIT = 50_000;
 
-/** What a peer gives to copies of others' logs at most. */
+/** The most space that a peer gives to replicas of other peers' logs. */
 export const copiesShare = (
   budgetBytes: number,
 ): { readonly bytes: number; readonly files: number } => ({
@@ -52,7 +52,7 @@ export function largestNamespaces(pieces: readonly HeldPiece[]): readonly Namesp
     .map(([namespace, bytes]) => ({ namespace, bytes }));
 }
 
-/** Orders pieces so that the first is always from the group that is the largest then. Keeps the order within a group. */
+/** Orders segments so that each next one is from the group that is then the largest. Keeps the order within a group. */
 function largestFirst(
   pieces: readonly HeldPiece[],
   groupOf: (piece: HeldPiece) => string,
@@ -62,7 +62,7 @@ function largestFirst(
   return pieces
     .toReversed()
     .map((piece) => {
-      // The size of the group when this piece is its next one.
+      // The size of the group when this segment is its next one.
       const size = (sizes.get(groupOf(piece)) ?? 0) + sizeOf(piece);
       sizes.set(groupOf(piece), size);
       return { piece, size };

@@ -1,4 +1,4 @@
-// Adapter: the archive of logs in a directory of this machine.
+// Adapter: the pod log archive, in a directory on this machine.
 
 import {
   appendFileSync,
@@ -31,9 +31,9 @@ import type { LogQuestion } from './peer-query.ts';
 import { lastingRecord, podRecord } from './pod-record.ts';
 import type { PodRecord } from './pod-record.ts';
 
-/** A file of events is handed over at this size. */
+/** A file of Events is moved to the inbox at this size. */
 const EVENTS_FILE_BYTES = 1024 * 1024;
-/** Others wait. */
+/** Concurrent searches; further ones wait. */
 const SEARCHES_LIMIT = 2;
 const SEARCH_WITHIN_MS = 12_000;
 const HOUR_MS = 3_600_000;
@@ -43,16 +43,16 @@ export interface DiskLogArchiveOptions {
   readonly directory: string;
   /** With 0, logs are deleted with their pods. */
   readonly budgetBytes: number;
-  /** How long logs are kept. Default: as long as the budget allows. */
+  /** How long logs are retained. Default: as long as the budget allows. */
   readonly keptMs?: number | undefined;
-  /** Whether logs have copies at other peers, and theirs here. Default: yes. */
+  /** Whether logs are replicated to other peers, and theirs to this one. Default: yes. */
   readonly hasCopies?: boolean | undefined;
-  /** A file that names a Loki which gets all lines. */
+  /** A file with the URL of a Loki to which all lines are exported. */
   readonly exportFile?: string | undefined;
   readonly log: Logger;
 }
 
-/** While the peer is down, a quarter of the budget may arrive besides. */
+/** While the peer is down, the inbox may grow by a quarter of the budget, on top of the budget. */
 export const inboxOf = (directory: string, budgetBytes: number): LogInbox | undefined =>
   budgetBytes === 0
     ? undefined
@@ -65,7 +65,7 @@ export function openDiskLogArchive(options: DiskLogArchiveOptions): LogArchive {
   let isPrepared = false;
   const prepare = (): void => {
     if (isPrepared) return;
-    // Keepers that began with a budget go on handing logs over. Without an inbox, they delete them.
+    // Keepers that were started with a budget keep handing logs over. Without an inbox directory, they delete them.
     const needed = inbox === undefined ? [places.pods] : Object.values(places);
     for (const path of needed) mkdirSync(path, { recursive: true, mode: 0o700 });
     isPrepared = true;
@@ -78,12 +78,12 @@ export function openDiskLogArchive(options: DiskLogArchiveOptions): LogArchive {
     for (const path of unwanted) rmSync(path, { recursive: true, force: true });
     prepare();
   } catch (error) {
-    // A peer starts although its disk is full, and tries again with the next record.
+    // A peer starts even if its disk is full, and tries again with the next record.
     log.warn('logs of pods that are gone cannot be kept yet', { why: (error as Error).message });
   }
   const searchers = createArchivists(SEARCHES_LIMIT, false);
   const packer = createArchivists(1, true);
-  // A disk that runs full cannot wait for those.
+  // A separate worker, because a disk that is filling up cannot wait for other tasks.
   const shrinker = createArchivists(1, false);
   const searchIn = (place: string, question: LogQuestion, live: readonly LiveLog[] = []) =>
     searchers.ask({
@@ -97,7 +97,7 @@ export function openDiskLogArchive(options: DiskLogArchiveOptions): LogArchive {
   const arrived = (): void => {
     for (const tell of watchers) tell();
   };
-  /** When logs had to make room last, and when the newest of them were written. */
+  /** When logs were last evicted for space, and the time of their newest lines. */
   let deleted:
     | ({ readonly atMs: number; readonly toMs: number } & Pick<PackReport, 'largest'>)
     | undefined;
@@ -117,7 +117,7 @@ export function openDiskLogArchive(options: DiskLogArchiveOptions): LogArchive {
       const before = recordAt(path);
       const text = JSON.stringify(before === undefined ? record : lastingRecord(before, record));
       if (text === JSON.stringify(before)) return;
-      // In one turn, because the same record may be written again before this one is done.
+      // Synchronous, because the same record may be written again before this write is done.
       const part = `${path}.part`;
       writeFileSync(part, text, { mode: 0o600 });
       renameSync(part, path);
@@ -150,7 +150,7 @@ export function openDiskLogArchive(options: DiskLogArchiveOptions): LogArchive {
         watcher.on('error', () => undefined);
         close = () => watcher.close();
       } catch (error) {
-        // What arrives is searched nevertheless, and packed when pods of this peer end.
+        // New files can still be searched, and are compressed when pods of this peer end.
         log.warn('nobody tells when logs arrive', { why: (error as Error).message });
       }
       return () => {
@@ -204,7 +204,7 @@ export function openDiskLogArchive(options: DiskLogArchiveOptions): LogArchive {
   };
 }
 
-/** The logs of which something was lost since then. */
+/** The number of logs that have lost lines since `sinceMs`. */
 const notedLosses = (inbox: string, sinceMs: number): number =>
   readdirSync(inbox)
     .filter(isLossNote)
@@ -212,7 +212,7 @@ const notedLosses = (inbox: string, sinceMs: number): number =>
       (name) => (statSync(join(inbox, name), { throwIfNoEntry: false })?.mtimeMs ?? 0) >= sinceMs,
     ).length;
 
-/** Undefined if nothing is remembered there yet, or it was damaged. */
+/** Undefined if there is no record yet, or it is damaged. */
 function recordAt(path: string): PodRecord | undefined {
   try {
     return podRecord.parse(JSON.parse(readFileSync(path, 'utf8')));

@@ -1,9 +1,9 @@
-// Chooses the peers that keep an Event when the zone has let it go. Every peer comes to the same answer. Pure.
+// Chooses the peers that archive an Event when it is deleted from the store. Every peer computes the same result. Pure.
 
 import type { Member } from '../../../mesh/index.ts';
 import { hash32 } from '../../kinds/values/stable-hash.ts';
 
-/** One may be lost. */
+/** Two, so that one may be lost. */
 const KEEPERS = 2;
 
 export function keepersOf(uid: string, members: readonly Member[]): readonly string[] {

@@ -1,4 +1,4 @@
-// A line of a log as an answer to a search, and the order of lines. Pure.
+// The schema of a log line in a search result, and the order of lines. Pure.
 
 import { z } from 'zod';
 
@@ -14,24 +14,24 @@ export const foundLine = z.object({
   text: z.string(),
   /** In base64, where the line is not UTF-8. */
   bytes: z.string().optional(),
-  /** It stands beside a line that was asked for. */
+  /** A context line, next to a matching line. */
   isContext: z.boolean().optional(),
-  /** Not a line of the log: it says what is missing at this place. */
+  /** Not a log line, but a marker that says what is missing here. */
   isGap: z.boolean().optional(),
 });
 export type FoundLine = Readonly<z.infer<typeof foundLine>>;
 
-/** The last document of a peer's answer. */
+/** The last document of a peer's response. */
 export const answerEnd = z.object({
   end: z.literal(true),
-  /** There are older lines that would have been too many. */
+  /** The limit was reached, and there are older matching lines. */
   isCut: z.boolean(),
-  /** The search took too long: only what is newer was searched. */
+  /** The search timed out: only lines newer than this were searched. */
   searchedToMs: z.number().optional(),
 });
 export type AnswerEnd = Readonly<z.infer<typeof answerEnd>>;
 
-/** The first document, where copies of another peer's logs are searched: until when they go. */
+/** The first document in the response from a log replica: the time up to which the replica has lines. */
 export const copyHead = z.object({ writtenToMs: z.number() });
 
 export const answerPart = z.union([answerEnd, foundLine]);

@@ -1,4 +1,4 @@
-// Finds the lines of a block that have the texts of a question. Pure.
+// Finds the lines of a block that match a query. Pure.
 //
 //   the longest text leads: only where it stands is a line looked at as a whole
 
@@ -6,17 +6,17 @@ import { userPattern } from '../../values/user-pattern.ts';
 import type { LogQuestion } from './peer-query.ts';
 import { literalIn } from './pattern-literal.ts';
 
-/** Where a line stands in its block, in bytes. */
+/** The byte offsets of a line in its block. */
 export interface LinePlace {
   readonly start: number;
-  /** Where its text begins, behind time, stream and tag. */
+  /** Where its text begins, after the timestamp, stream and tag. */
   readonly text: number;
   /** Without its line feed. */
   readonly end: number;
 }
 
 export interface LineTest {
-  /** Each must be in a block that has such a line, in any case. */
+  /** Literals that a block must contain, ignoring case, to have a matching line. */
   readonly literals: readonly Uint8Array[];
   /** Oldest first. */
   readonly find: (block: Buffer) => Generator<LinePlace>;
@@ -28,7 +28,7 @@ interface Literal {
   readonly isAnyCase: boolean;
 }
 
-/** A text without capital letters is found in any case, as people expect who type in haste. */
+/** Smart case: a text without capital letters is matched case-insensitively. */
 const isAnyCase = (text: string): boolean => text === text.toLowerCase();
 
 const literalOf = (text: string, anyCase: boolean): Literal => ({
@@ -41,7 +41,7 @@ const textTest = (text: string): ((line: string) => boolean) =>
 
 type Texts = Pick<LogQuestion, 'contains' | 'not' | 'regexp'>;
 
-/** The expressions must be valid: `userPattern` says so before. */
+/** The expressions must be valid, which `userPattern` checks beforehand. */
 export function lineTest({ contains, not, regexp }: Texts): LineTest {
   const wanted = contains.map(textTest);
   const unwanted = not.map(textTest);
@@ -84,14 +84,14 @@ function* allLines(block: Buffer): Generator<LinePlace> {
 
 function* linesWith(block: Buffer, { bytes, isAnyCase: anyCase }: Literal): Generator<LinePlace> {
   const lines = block.toString('latin1');
-  // Of these characters, none has a small letter of another length.
+  // Lower-casing never changes the length of these characters.
   const searched = anyCase ? lines.toLowerCase() : lines;
   const sought = anyCase ? bytes.toLowerCase() : bytes;
   for (let at = searched.indexOf(sought); at !== -1;) {
     const place = lineAt(lines, lines.lastIndexOf('\n', at) + 1);
     const isInText = at >= place.text;
     if (isInText) yield place;
-    // Before the text, it was only found in the time or the stream.
+    // A match before the text is only in the timestamp or the stream name.
     at = searched.indexOf(sought, isInText ? place.end + 1 : place.text);
   }
 }

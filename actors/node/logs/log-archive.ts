@@ -1,4 +1,4 @@
-// The port to the logs on this machine's disk: those that outlive their pods, and the search in all of them.
+// The port for the pod log archive on this machine's disk: stores logs that outlive their pods, and searches all logs.
 
 import type { LiveLog } from './archive-paths.ts';
 import type { PackReport } from './archive-tasks.ts';
@@ -9,52 +9,54 @@ import type { LogQuestion } from './peer-query.ts';
 import type { PodRecord } from './pod-record.ts';
 import type { NamespaceBytes } from './budget.ts';
 
-/** Logs that had to be kept and were not. */
+/** Logs that should have been retained but were lost. */
 export interface LogLosses {
-  /** Of how many containers lines were lost within the last hour. */
+  /** How many containers lost lines within the last hour. */
   readonly logs: number;
-  /** How long ago the newest lines were written that were deleted within the last day, to make room. */
+  /** The age of the newest lines that were evicted for space within the last day. */
   readonly deletedAgeMs: number | undefined;
   /** The namespaces that took most of the archive then. */
   readonly largest?: readonly NamespaceBytes[];
 }
 
-/** Copies between peers. */
+/** Log replication between peers. */
 export interface LogCopies {
   readonly held: HeldCopies;
-  /** How long logs are kept here, if they are deleted at some age. */
+  /** The retention time on this peer, if there is an age limit. */
   readonly keptMs: number | undefined;
 }
 
 export interface LogArchive {
-  /** Whether logs are kept at all. Searches work in any case. */
+  /** Whether logs are archived at all. Searches work either way. */
   readonly isKept: boolean;
   /** Whether logs are deleted at some age. */
   readonly hasAgeLimit: boolean;
   readonly remember: (record: PodRecord) => Promise<void>;
-  /** For a pod that is gone, where logs are not kept. */
+  /** Deletes the record of a pod that is gone, if logs are not archived. */
   readonly forget: (uid: string) => Promise<void>;
   /** Writes a line into the log that belongs to this record. */
   readonly addEvent: (record: PodRecord, text: string, atMs: number) => Promise<void>;
-  /** The bytes that wait to be packed. */
+  /** The bytes waiting to be compressed. */
   readonly waitingBytes: () => Promise<number>;
-  /** Tells when something arrives or goes, with its name if that is known. Returns a function that stops it. */
+  /**
+   * Calls back when a file enters or leaves the inbox, with its name if known. Returns a function that stops watching.
+   */
   readonly watch: (arrived: (name?: string) => void) => () => void;
-  /** Packs what waits, and deletes what is too much. `living` are the uids of pods that are still here. */
+  /** Compresses the inbox and enforces retention. `living` are the uids of pods that are still on this node. */
   readonly pack: (living: readonly string[]) => Promise<PackReport>;
   /**
-   * Deletes the half that goes first, since the disk is needed for more important things. Resolves with the bytes: 0
-   * when there is too little to help.
+   * Deletes half of the archive, in eviction order, to relieve disk pressure. Resolves with the bytes freed: 0 if the
+   * archive is too small for that to help.
    */
   readonly shrink: () => Promise<number>;
   /** Lines and the end of an answer, as in `found-line.ts`. */
   readonly search: (question: LogQuestion, live: readonly LiveLog[]) => AsyncIterable<unknown>;
   readonly losses: () => Promise<LogLosses>;
-  /** What copies are made of. Absent where no logs are kept. */
+  /** The source for replication and export. Absent if logs are not archived. */
   readonly own?: OwnLogs | undefined;
-  /** A place outside the cluster that gets them, too. */
+  /** An external sink that also gets the logs. */
   readonly target?: LogTarget | undefined;
-  /** Absent where this machine neither gives nor takes copies. */
+  /** Absent if this machine neither sends nor holds log replicas. */
   readonly copies?: LogCopies | undefined;
   readonly close: () => void;
 }

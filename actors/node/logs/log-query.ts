@@ -1,4 +1,4 @@
-// Reads the parameters of a search in logs, as the API and people give them. Pure.
+// Parses the parameters of a log search, as given to the API. Pure.
 
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
@@ -10,7 +10,7 @@ import { readLineTime } from './found-line.ts';
 import type { LogQuestion } from './peer-query.ts';
 
 export interface LogQuery {
-  /** Without what whoever asks may read. */
+  /** The query, without the caller's authorisation scope. */
   readonly question: Omit<LogQuestion, 'scope'>;
   /** Only this node is asked. */
   readonly node: string | undefined;
@@ -18,7 +18,7 @@ export interface LogQuery {
 
 const LINES_DEFAULT = 1_000;
 const LINES_LIMIT = 10_000;
-/** With lines around them, the answer is many times as long. */
+/** Context lines make the result many times longer. */
 const LINES_WITH_CONTEXT_LIMIT = 1_000;
 const CONTEXT_LIMIT = 20;
 /** All texts and expressions together, in characters. */
@@ -41,7 +41,7 @@ const PARAMETERS = [
   'context',
   'events',
 ];
-/** Any request may have them. */
+/** Parameters that any API request may have. */
 const USUAL = ['timeout', 'pretty'];
 
 const UNITS: Readonly<Record<string, number>> = {

@@ -1,4 +1,4 @@
-// Searches the logs of all peers: asks them over the mesh, and answers those who ask this one.
+// Distributed log search: queries all peers over the mesh, and serves their queries to this peer.
 //
 //   each node is asked --answers--> merged by time
 //                         `--silent--> who has copies of its logs is asked instead
@@ -20,7 +20,7 @@ import { mergeAnswers } from './merged-results.ts';
 import type { MergedAnswers, PeerAnswer } from './merged-results.ts';
 
 const SEARCH_PROTOCOL = '/skein/log-search/1';
-/** For the first lines of all, and again for the rest and the copies. */
+/** The timeout for every peer's first lines. It applies again to the remaining lines and the replicas. */
 const ANSWER_LIMIT_MS = 15_000;
 
 /** Searches the logs of this peer. */
@@ -33,14 +33,14 @@ export interface LogSearchParts {
   readonly clock: Pick<Clock, 'setTimer'>;
   /** Undefined where no pods run. */
   readonly searchHere: SearchHere | undefined;
-  /** Undefined where there are none. */
+  /** Undefined if this peer holds no log replicas. */
   readonly copies?: Pick<HeldCopies, 'search' | 'writtenToMs'> | undefined;
 }
 
-/** A node whose logs come from elsewhere. */
+/** A node whose logs were read from a replica. */
 export interface FoundCopy {
   readonly node: string;
-  /** The node that has the copies. */
+  /** The node that holds the replica. */
   readonly from: string;
   readonly untilMs: number;
 }
@@ -51,15 +51,15 @@ export interface FoundLogs extends MergedAnswers {
 
 export interface LogSearch {
   /**
-   * Asks these nodes, and for the silent ones those that have copies. Those that do not answer in time are named in the
-   * result. With `only`, nothing counts but what this node wrote.
+   * Queries these nodes, falling back to log replicas for unreachable ones. Nodes that do not answer in time are named
+   * in the result. With `only`, just that node's logs count.
    */
   readonly search: (
     question: LogQuestion,
     nodes: readonly string[],
     only?: string,
   ) => Promise<FoundLogs>;
-  /** Whether a peer has copies of what this node wrote. It may have left the cluster. */
+  /** Whether any peer holds replicas of this node's logs. The node may have left the cluster. */
   readonly hasCopiesOf: (node: string) => boolean;
   readonly close: () => void;
 }
@@ -135,7 +135,7 @@ export function createLogSearch(parts: LogSearchParts): LogSearch {
           found.push({ node, from, untilMs: writtenToMs });
           return [begunWith(first, node, next)];
         } catch {
-          // That its peer is silent is said in any case.
+          // The source peer is reported as unreachable either way.
           return [];
         }
       };
@@ -150,7 +150,7 @@ export function createLogSearch(parts: LogSearchParts): LogSearch {
         const living = (await Promise.all(nodes.map((node) => answerOf(node, first)))).flat();
         const rest = deadline();
         const answered = living.map(({ node }) => mesh.memberNamed(node)?.peer ?? '');
-        // Events are kept by two peers each.
+        // Events have no log replicas, since two peers archive each one.
         const hasCopies = nodes.length > 0 && question.what === 'logs';
         const held = hasCopies ? copiesFor(mesh.members(), answered, only) : [];
         const copied = (await Promise.all(held.map((one) => copyOf(one, rest)))).flat();
@@ -162,7 +162,7 @@ export function createLogSearch(parts: LogSearchParts): LogSearch {
         return { ...merged, silent: [...silent, ...merged.silent], copies: found };
       } finally {
         for (const { cancel } of deadlines) cancel();
-        // Those that have more to say are told that it is enough, also if they begin only now.
+        // Cancel the responses that are still open, including those that only begin now.
         for (const opened of opening) {
           opened.then(
             ({ close: end }) => end(),
@@ -176,7 +176,7 @@ export function createLogSearch(parts: LogSearchParts): LogSearch {
   };
 }
 
-/** An answer whose first part was read already. */
+/** Wraps a response whose first part has already been read. */
 function begunWith(first: Part, node: string, next: () => Promise<unknown>): PeerAnswer {
   let unread: Part | undefined = first;
   return {
@@ -190,7 +190,7 @@ function begunWith(first: Part, node: string, next: () => Promise<unknown>): Pee
 }
 
 interface Deadline {
-  /** Rejects when it is over. */
+  /** Rejects when the deadline passes. */
   readonly race: <T>(work: Promise<T>) => Promise<T>;
   readonly cancel: () => void;
 }
@@ -201,7 +201,7 @@ function createDeadline(clock: Pick<Clock, 'setTimer'>, limitMs: number): Deadli
     const why = `no answer within ${limitMs / 1_000} s`;
     giveUp = () => reject(new SkeinError('timeout', why));
   });
-  // Nobody may be waiting when it happens.
+  // Avoids an unhandled rejection if nothing is waiting at the deadline.
   late.catch(() => undefined);
   const timer = clock.setTimer(limitMs, giveUp);
   return { race: (work) => Promise.race([work, late]), cancel: timer.cancel };
@@ -211,7 +211,7 @@ function createDeadline(clock: Pick<Clock, 'setTimer'>, limitMs: number): Deadli
 function troubleWith(member: Member | undefined): string | undefined {
   if (member === undefined) return 'it is not a member';
   if (member.status === 'dead' || member.status === 'left') return `it is ${member.status}`;
-  // A peer tells its load once it answers streams.
+  // A peer publishes its load only once it accepts streams.
   return member.facts.load === undefined ? 'it is only starting' : undefined;
 }
 
@@ -235,7 +235,7 @@ function answer(
 ): void {
   const question = logQuestion.safeParse(header);
   stream.on('error', () => undefined);
-  // Nothing more is asked; reading is only needed to notice that the other side is gone.
+  // No more input is expected; reading only detects that the other side has gone.
   stream.resume();
   const found = question.success ? search(question.data) : undefined;
   if (found === undefined) {

@@ -1,4 +1,4 @@
-// Adapter: runs the archivist, a program of its own, so that packing and searching take nothing from the peer.
+// Adapter: runs log workers, separate processes that compress and search logs so that the peer is not slowed down.
 //
 //   none --asked--> busy --answered--> idle --asked--> busy
 //                    `-- nobody waits for the answer --> killed     idle --unused for a minute--> ended
@@ -15,9 +15,9 @@ import { spawnUnprotected } from '../../objects/containers/processes/peer-protec
 
 const PROGRAM = 'dist/program/archivist.js';
 const IDLE_MS = 60_000;
-/** Its heap. What it reads lies outside of that. */
+/** Limits the worker's heap. The data that it reads is outside the heap. */
 const OPTIONS = '--max-old-space-size=256 --no-warnings';
-/** Tasks that wait for a program; further ones are refused. */
+/** How many tasks may wait for a worker; further ones are refused. */
 const WAITING_LIMIT = 32;
 /** A search checks its deadline between blocks. A regular expression can take far longer for one block. */
 const OVERRUN_MS = 2_000;
@@ -29,12 +29,12 @@ interface Program {
 }
 
 export interface Archivists {
-  /** The documents of the answer. Errors: unavailable, overloaded. */
+  /** Yields the documents of the response. Errors: unavailable, overloaded. */
   readonly ask: (task: ArchiveTask) => AsyncGenerator;
   readonly close: () => void;
 }
 
-/** At most `limit` run at once. Those in the background leave the processor to everybody else. */
+/** At most `limit` workers run at once. Background workers run at low CPU priority. */
 export function createArchivists(limit: number, isInBackground: boolean): Archivists {
   const all = new Set<Program>();
   const idle: Program[] = [];
@@ -52,7 +52,7 @@ export function createArchivists(limit: number, isInBackground: boolean): Archiv
         env: { PATH: process.env['PATH'], NODE_OPTIONS: OPTIONS },
       }),
     );
-    // Its end shows in its answers.
+    // A worker's exit is noticed when its output ends.
     child.on('error', () => undefined);
     child.stdin.on('error', () => undefined);
     if (isInBackground && child.pid !== undefined) calm(child.pid);
@@ -84,7 +84,7 @@ export function createArchivists(limit: number, isInBackground: boolean): Archiv
     waiting.shift()?.();
   };
 
-  /** Who asked has enough lines: the rest is read and dropped, which is cheaper than another program. */
+  /** The caller has enough lines. Draining the rest is cheaper than starting another worker. */
   const readOn = async (program: Program): Promise<void> => {
     for (;;) {
       const { done, value } = await program.answers.next();

@@ -1,4 +1,4 @@
-// Merges the answers of several peers, which come newest first, until there are enough lines.
+// Merges the search results of several peers, which arrive newest first, until there are enough lines.
 
 import type { AnswerEnd, FoundLine } from './found-line.ts';
 
@@ -19,7 +19,7 @@ export interface MergedAnswers {
   /** There are older lines. */
   readonly isCut: boolean;
   readonly silent: readonly { readonly node: string; readonly why: string }[];
-  /** Peers that had not enough time, and how far they came. */
+  /** Peers whose search timed out, and how far back they got. */
   readonly late: readonly { readonly node: string; readonly searchedToMs: number }[];
 }
 
@@ -32,8 +32,8 @@ interface Head {
 }
 
 /**
- * Several answers for the same node come from copies, and may have the same lines. `taken` are lines with the answers
- * that they are from, the newest first.
+ * Deduplication: several responses for the same node come from replicas, and may overlap. `taken` are the lines so far
+ * with their responses, newest first.
  */
 function isTwin({ answer, line }: Head, taken: readonly Head[]): boolean {
   for (let at = taken.length - 1; at >= 0 && taken[at]!.line.atMs === line.atMs; at--) {
@@ -52,7 +52,7 @@ export async function mergeAnswers(
   const silent: { node: string; why: string }[] = [];
   const late: { node: string; searchedToMs: number }[] = [];
   let isCut = false;
-  /** The oldest moment may lack lines. */
+  /** Whether lines with the oldest timestamp may be missing. */
   let isSplit = false;
   const advance = async (answer: PeerAnswer): Promise<Head | undefined> => {
     const { node } = answer;
@@ -61,7 +61,7 @@ export async function mergeAnswers(
       if (!('end' in part)) return { answer, line: part };
       const { searchedToMs } = part;
       if (searchedToMs !== undefined) late.push({ node, searchedToMs });
-      // What others have that is older would hide that lines of this peer are missing in between.
+      // Older lines from other peers would hide that this peer's lines are missing in between.
       if (part.isCut) isCut = isSplit = true;
     } catch (error) {
       silent.push({ node, why: (error as Error).message });
@@ -96,7 +96,7 @@ export async function mergeAnswers(
   return { lines: (isSplit ? wholeMoments(lines) : lines).toReversed(), isCut, silent, late };
 }
 
-/** Without the lines of the oldest moment: the next question, for what is older than the others, has all of them. */
+/** Drops the lines with the oldest timestamp. The query for the next page returns all of them. */
 function wholeMoments(lines: readonly NodeLine[]): readonly NodeLine[] {
   const oldest = lines.at(-1)?.atMs;
   const whole = lines.filter(({ atMs }) => atMs !== oldest);

@@ -1,10 +1,10 @@
-// Keeps the newest lines of all that are found, within a limit. Pure.
+// Collects the newest matching lines, up to a limit. Pure.
 
-/** What decides the order: time, and within a log also the place. */
+/** The sort key: the time, then the position within a log. */
 export interface Placed {
   readonly atMs: number;
   readonly log: string;
-  /** The file's number, the block and the place in the block. */
+  /** The file's number, the block, and the offset in the block. */
   readonly place: readonly [number: number, block: number, offset: number];
   /** Of its text, in bytes. */
   readonly size: number;
@@ -57,7 +57,7 @@ export function createNewestLines<T extends Placed>(
         return;
       }
       kept.push(line);
-      // Sorting now and then is cheaper than keeping the order.
+      // Sorting occasionally is cheaper than keeping the lines sorted.
       freshBytes += line.size;
       if (++fresh > limit || freshBytes > limitBytes) settle();
     },

@@ -1,8 +1,8 @@
-// A filter of four letters: says which texts surely are not in a block of a log, so that it need not be unpacked. Pure.
+// A Bloom filter over 4-grams, which lets a search skip compressed blocks that cannot match. Pure.
 //
 // Each four letters that follow each other set one bit, whatever their case.
 
-/** Of a full block, 1.6 %. */
+/** 1.6 % of a full block. */
 const FILTER_LIMIT_BYTES = 4096;
 const FILTER_LEAST_BYTES = 64;
 /** How many bytes of a block share a byte of its filter. */
@@ -10,7 +10,7 @@ const SHARE = 64;
 
 const NEWLINE = 0x0a;
 const SPACE = 0x20;
-/** Before the text of a line stand its time, its stream and its tag. */
+/** A line's text is preceded by its timestamp, stream and tag. */
 const FIELDS = 3;
 
 const lower = Uint8Array.from({ length: 256 }, (_, c) => (c >= 0x41 && c <= 0x5a ? c + 32 : c));

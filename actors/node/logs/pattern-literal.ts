@@ -1,6 +1,6 @@
-// Finds a text that every match of a regular expression has, so that most lines need not be tried. Pure.
+// Extracts a literal that every match of a regular expression must contain, so that most lines can be skipped. Pure.
 
-/** What may stand for itself outside of a group. */
+/** Characters that are literal outside of a group. */
 const PLAIN = /[\w !"#%&',/:;<=>@`~-]/;
 const ESCAPED = /[^\w\s]/;
 
@@ -19,12 +19,12 @@ export function literalIn(pattern: string): string {
     const letter = pattern[at]!;
     if (letter === '[') {
       end();
-      // A bracket that comes first stands for itself.
+      // A closing bracket in first position is literal.
       const first = pattern[at + 1] === '^' ? at + 2 : at + 1;
       at = closing(pattern, first + 1);
     } else if (letter === '\\') {
       const next = pattern[++at] ?? '';
-      // \Q quotes what follows, and others name a letter by its number or a class in braces.
+      // \Q quotes what follows; the others specify a character by its code, or a class in braces.
       if (/[QpPx0-9]/.test(next)) return '';
       if (ESCAPED.test(next) && depth === 0) run += next;
       else end();
@@ -32,7 +32,7 @@ export function literalIn(pattern: string): string {
       end();
       depth += letter === '(' ? 1 : -1;
     } else if (letter === '*' || letter === '?' || letter === '{') {
-      // The letter before it may be missing.
+      // The quantifier makes the previous character optional.
       run = run.slice(0, -1);
       end();
       if (letter === '{') at = Math.max(at, pattern.indexOf('}', at));
@@ -46,7 +46,7 @@ export function literalIn(pattern: string): string {
   return longest;
 }
 
-/** Where a class of letters ends. */
+/** The end of a character class. */
 function closing(pattern: string, from: number): number {
   for (let at = from; at < pattern.length; at++) {
     if (pattern[at] === '\\') at++;

@@ -1,4 +1,4 @@
-// What is asked of the logs of one peer, as it goes from peer to peer. Pure.
+// The log query that one peer sends to another. Pure.
 
 import { z } from 'zod';
 import { matchesLabels } from '../../kinds/values/label-selectors.ts';
@@ -11,7 +11,7 @@ const requirement = z.object({
 });
 
 const scoped = z.object({
-  /** The namespace's. */
+  /** The namespace's uid. */
   uid: z.string(),
   /** The pods in it whose logs may be read. Absent for all. */
   pods: z.array(z.string()).optional(),
@@ -19,34 +19,34 @@ const scoped = z.object({
 
 export const logQuestion = z.object({
   what: z.enum(['logs', 'events']),
-  /** Not the logs of the peer that is asked, but its copies of this other one's. */
+  /** Search the replicas of this other peer's logs, not the queried peer's own. */
   copyOf: z
     .string()
     .regex(/^[\w-]{1,128}$/)
     .optional(),
-  /** What whoever asks may read; `all` includes namespaces that are gone. */
+  /** What the caller is authorised to read; `all` includes deleted namespaces. */
   scope: z.union([z.literal('all'), z.array(scoped)]),
   namespace: z.string().optional(),
   pod: z.string().optional(),
   container: z.string().optional(),
   owner: z.object({ kind: z.string(), name: z.string() }).optional(),
   selector: z.array(requirement),
-  /** Texts that a line must have; in any case where they have no capital letter. */
+  /** Texts that a line must contain. Those without capital letters are matched case-insensitively. */
   contains: z.array(z.string()),
   /** Texts that it must not have. */
   not: z.array(z.string()),
   regexp: z.array(z.string()),
   sinceMs: z.number().optional(),
-  /** Only what is older. */
+  /** Only lines older than this. */
   untilMs: z.number().optional(),
-  /** The newest so many lines. */
+  /** How many of the newest lines to return. */
   limit: z.number().int().positive(),
   /** How many lines before and after each are given as well. */
   context: z.number().int().nonnegative(),
 });
 export type LogQuestion = Readonly<z.infer<typeof logQuestion>>;
 
-/** Whether the question is about the logs of this pod, and whoever asks may read them. */
+/** Whether the query selects this pod's logs, and the caller may read them. */
 export function isAskedFor(question: LogQuestion, record: PodRecord): boolean {
   const { what, scope, namespace, pod, owner, selector } = question;
   return (

@@ -1,4 +1,4 @@
-// What is remembered of a pod for as long as there is a log of it: whose it is, and how people name it. Pure.
+// The metadata stored for a pod for as long as it has logs: its names, labels and owners. Pure.
 
 import { z } from 'zod';
 import type { Stored } from '../../kinds/kinds.ts';
@@ -9,7 +9,7 @@ const owner = z.object({ kind: z.string(), name: z.string() });
 
 export const podRecord = z.object({
   uid: z.string(),
-  /** Events of a namespace are kept like the log of a pod. */
+  /** The Events of a namespace are stored like the log of a pod. */
   what: z.enum(['logs', 'events']),
   namespace: z.string(),
   /** Tells a namespace from a later one of the same name. */
@@ -18,7 +18,7 @@ export const podRecord = z.object({
   labels: z.record(z.string(), z.string()),
   /** The nearest first: ReplicaSet, Deployment. */
   owners: z.array(owner),
-  /** Its words must not leave this machine. */
+  /** The pod's logs must not leave this machine. */
   staysHere: z.boolean().optional(),
 });
 export type PodRecord = Readonly<z.infer<typeof podRecord>>;
@@ -55,19 +55,19 @@ export function recordOfPod(pod: Stored<'Pod'>, view: View): PodRecord {
     name,
     labels,
     owners: [...ownersOf(pod, view)],
-    // Whoever writes anything else, such as "no", does not want copies either.
+    // Any other value, such as "no", also turns replication off.
     ...(copies !== '1' && { staysHere: true }),
   };
 }
 
-/** Owners and namespaces may be gone before their pods are. What was known of them stays. */
+/** Owners and namespaces may be deleted before their pods. What was recorded about them is retained. */
 export const lastingRecord = (before: PodRecord, now: PodRecord): PodRecord => ({
   ...now,
   namespaceUid: now.namespaceUid === '' ? before.namespaceUid : now.namespaceUid,
   owners: now.owners.length < before.owners.length ? before.owners : now.owners,
 });
 
-/** The events of a namespace stand in one log. */
+/** All Events of a namespace go into one log. */
 export function recordOfEvents(namespace: string, view: View): PodRecord {
   const namespaceUid = uidOfNamespace(view, namespace);
   const uid = `${EVENTS}${namespaceUid === '' ? namespace : namespaceUid}`;

@@ -1,4 +1,4 @@
-// The names of files in the archive say whose log they are, and when it was written. Pure.
+// The file names of log segments in the archive, which encode the log and its time range. Pure.
 //
 //   UID_CONTAINER_ATTEMPT.NUMBER.ENDED              as its writer left it
 //   UID_CONTAINER_ATTEMPT.NUMBER.ENDED.BEGUN.gz     packed; times are in milliseconds
@@ -12,13 +12,13 @@ export interface PieceName {
   /** The files of a log have consecutive numbers. */
   readonly number: number;
   readonly endedMs: number;
-  /** Undefined until it is packed. */
+  /** Undefined until the segment is compressed. */
   readonly begunMs: number | undefined;
 }
 
 const NAME = /^((.+)_([^_.]+)_\d+)\.(\d+)\.(\d+)(?:\.(\d+)\.gz)?$/;
 
-/** Undefined for files of others, and for those that are not complete. */
+/** Undefined for foreign files and incomplete ones. */
 export function readPieceName(name: string): PieceName | undefined {
   const found = name.startsWith('.') ? null : NAME.exec(name);
   if (found === null) return undefined;
@@ -48,7 +48,7 @@ interface LogParts {
   readonly container: string;
 }
 
-/** Undefined for what cannot be the name of a log. Such a name can be that of a file, also when another peer gave it. */
+/** Undefined for an invalid log name. A valid one is safe as a file name, even if it came from another peer. */
 export function readLogName(log: string): LogParts | undefined {
   const [, podUid, container] = (log.length <= LOG_LIMIT && LOG.exec(log)) || [];
   return podUid === undefined || container === undefined ? undefined : { podUid, container };
@@ -57,7 +57,7 @@ export function readLogName(log: string): LogParts | undefined {
 export const fileName = ({ log, number }: NumberedFile): string =>
   `${log}.${String(number).padStart(6, '0')}`;
 
-/** A piece of a file that another peer still writes. */
+/** A segment of a file that another peer is still writing. */
 interface GrowingPiece {
   readonly begin: number;
   readonly afterMs: number;
@@ -88,6 +88,6 @@ export const arrivedName = (file: NumberedFile, endedMs: number): string =>
 export const packedName = (name: string, begunMs: number): string =>
   `${name}.${Math.trunc(begunMs)}.gz`;
 
-/** The same for a file before and after it was packed, and different for all others. */
+/** Identifies a segment, the same before and after compression. */
 export const identityOf = ({ log, number, endedMs }: PieceName): string =>
   `${log}.${number}.${endedMs}`;

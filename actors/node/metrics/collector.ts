@@ -1,4 +1,4 @@
-// One turn of collecting: what this peer measures itself, and what pods of this node export.
+// Runs one scrape cycle: collects this peer's own measurements, and scrapes the pods of this node.
 
 import { createTurns, failed, SkeinError, wait } from '../../../runtime/index.ts';
 import type { Clock, Result } from '../../../runtime/index.ts';
@@ -25,13 +25,13 @@ export interface OwnExport {
 }
 
 const SAMPLES_LIMIT = 10_000;
-/** Those that we add to what a target says. */
+/** The samples that Skein adds to each target's own. */
 const ADDED_SAMPLES = 2;
-/** How many targets are asked at once. */
+/** How many targets are scraped at once. */
 const ASKED_LIMIT = 8;
-/** Nobody is asked after this time, so that a turn ends before the next one. */
+/** No scrape starts after this time, so that a cycle ends before the next one. */
 const ASKING_LIMIT_MS = 15_000;
-/** A target that does not answer is told the second time: it may only be starting. */
+/** A failing target is reported at its second failure, since it may only be starting. */
 const FAILED_LIMIT = 2;
 
 export interface CollectorParts {
@@ -53,7 +53,7 @@ interface Failure extends ScrapeProblem {
   readonly times: number;
 }
 
-/** What all targets of one turn share. */
+/** What all targets of one cycle share. */
 interface Turn extends Pick<CollectorParts, 'scrape' | 'clock'> {
   readonly head: SeriesHead;
   readonly quota: SeriesQuota;
@@ -103,7 +103,7 @@ async function scrapeAll(
 ): Promise<ReadonlyMap<string, Failure>> {
   const { scrape, clock, signal } = turn;
   const failures = new Map<string, Failure>();
-  // Those that failed come last, so they cannot keep others from their turn.
+  // Targets that failed last time come last, so that they cannot starve the others.
   const order = scrapeOrder(
     targets.toSorted((a, b) => Number(before.has(a.key)) - Number(before.has(b.key))),
   );
@@ -169,7 +169,7 @@ export function createCollector(parts: CollectorParts): Collector {
     const ownRefused = await store.add(atMs, [...own, ...readings], isCrowded);
     const lasting = [...failures.values()].filter(({ times }) => times >= FAILED_LIMIT);
     state = { ownRefused, usage, problems: [...plan.problems, ...lasting] };
-    // Without an engine no pod can be asked. What the machine does meanwhile is kept all the same.
+    // Without the engine no pod can be scraped, but the machine's own metrics are still recorded.
     if (unknown !== undefined) throw unknown;
   };
 

@@ -1,4 +1,4 @@
-// What the comments of exporters say of their metrics. Each namespace has its own, since these are its words. Pure.
+// Metric metadata (HELP and TYPE), stored per namespace because it is that tenant's content. Pure.
 
 import { labelValue, NAMESPACE_UID } from '../../promql/labels.ts';
 import type { MetricDescription } from '../../promql/leaf.ts';
@@ -7,7 +7,7 @@ import type { SeriesTable } from './store/series-head.ts';
 
 /** For all descriptions, in characters. Each namespace has an equal share, and so has this peer. */
 const SIZE_LIMIT = 8 * 1024 * 1024;
-/** Shares are never larger than with so many owners. */
+/** Shares are computed as if there were at least this many owners. */
 const LEAST_OWNERS = 4;
 
 const sizeOf = ({ name, help, unit }: MetricDescription): number =>
@@ -27,7 +27,7 @@ export type Teller = Pick<SeriesTable, 'labels' | 'isOwn'>;
 export interface Descriptions {
   /** Reads the text if it has new series, or if its target is new here, as after a restart. */
   readonly learn: (table: SeriesTable, text: string, hasNewSeries: boolean) => void;
-  /** Forgets the namespaces and targets that said nothing in this turn. */
+  /** Forgets the namespaces and targets that reported nothing in this cycle. */
   readonly endTurn: () => void;
   readonly of: (name: string, teller: Teller) => MetricDescription | undefined;
 }
@@ -37,7 +37,7 @@ const ownerOf = ({ labels, isOwn }: Teller): string =>
 
 export function createDescriptions(): Descriptions {
   const known = new Map<string, Map<string, MetricDescription>>();
-  /** The owners of the tables that were read, in the last turn and in this one. */
+  /** The owners of the tables that were read in the previous cycle and in this one. */
   let [before, now] = [new Map<string, string>(), new Map<string, string>()];
   return {
     learn: (table, text, hasNewSeries) => {

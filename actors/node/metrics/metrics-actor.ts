@@ -1,4 +1,4 @@
-// Collects metrics every 30 seconds.
+// The actor that runs a scrape cycle every 30 seconds.
 
 import type { Actor, Context, Result } from '../../../runtime/index.ts';
 import type { Collector } from './collector.ts';
@@ -16,9 +16,9 @@ type MetricsMessage =
   | { readonly type: 'collected'; readonly outcome: Result<void> };
 
 interface MetricsState extends MetricsOptions {
-  /** When the turn that runs began, or the next one will. */
+  /** When the running cycle began, or the next one will. */
   readonly dueMs: number;
-  /** The last turn failed, and that was told. */
+  /** The last cycle failed, and that was logged. */
   readonly isFailing: boolean;
 }
 
@@ -40,7 +40,7 @@ export const metricsActor: Actor<MetricsMessage, MetricsState, MetricsOptions> =
     if (!outcome.ok && !state.isFailing) {
       ctx.log.warn('metrics cannot be collected', { why: outcome.error.message });
     }
-    // Turns that took too long, or a machine that slept, are not made up for.
+    // Cycles missed because one took too long, or the machine was suspended, are skipped.
     const dueMs = Math.max(state.dueMs + PERIOD_MS, ctx.clock.monotonicMs());
     collectAt(dueMs, ctx);
     return { ...state, dueMs, isFailing: !outcome.ok };

@@ -1,4 +1,4 @@
-// Finds API servers of users that do not answer. Clients that ask for all groups stumble over them.
+// Finds aggregated API servers (APIServices) that do not answer, which breaks discovery for clients.
 
 import type { Check, Finding } from '../finding.ts';
 

@@ -1,11 +1,11 @@
-// Finds machines that are too small for a peer: what it needs for itself and for the data of its zone.
+// Finds machines with too little memory or disk for a peer and its zone's data.
 
 import type { Check, Finding } from '../finding.ts';
 
 const mebibyte = 1 << 20;
 /** A peer without pods takes some 130 MB, and the system and the container engine about as much. */
 const LEAST_MEMORY = 480 * mebibyte;
-/** The log of a zone, its snapshots and a copy while one is written. */
+/** For the Raft log, its snapshots, and a temporary copy while one is written. */
 const LEAST_DISK = 2_048 * mebibyte;
 /** With less, the next snapshot may not fit, and the peer cannot take part in writes. */
 const LAST_DISK = 512 * mebibyte;

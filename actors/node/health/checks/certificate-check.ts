@@ -1,10 +1,10 @@
-// Finds webhooks, converters and API servers of users whose certificates end soon.
+// Finds admission webhooks, conversion webhooks and aggregated API servers whose certificates expire soon.
 
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import type { Check, Finding } from '../finding.ts';
 
 const SOON_MS = 14 * 24 * 60 * 60_000;
-/** Programs renew a certificate before so little of its time is left. */
+/** Automatic renewal happens before only this fraction of a certificate's lifetime is left. */
 const LATE_PART = 1 / 4;
 /** The most objects that a finding names. */
 const NAMED_LIMIT = 3;
@@ -16,7 +16,7 @@ export const certificateCheck: Check = ({ peers, servers = [] }) =>
         .filter((one) => one.server === server)
         .map(({ life }) => ({ name, wallMs, life })),
     );
-    // Whoever saw the one that ends last saw the newest.
+    // The certificate that expires last is the newest one that any peer has seen.
     const [newest] = seen.sort((a, b) => (b.life?.untilMs ?? 0) - (a.life?.untilMs ?? 0));
     if (newest === undefined) return [];
     const { name, wallMs, life } = newest;

@@ -5,7 +5,7 @@ import type { Check } from '../finding.ts';
 /** A machine with a time service stays far below this. */
 const TOLERATED_MS = 1_000;
 
-/** A clock that nobody sets is right until it is not. */
+/** Without a time service, a clock that is right now will drift eventually. */
 export const timeServiceCheck: Check = ({ peers }) =>
   peers
     .filter(({ machine }) => machine?.isTimeSet === false)

@@ -1,4 +1,4 @@
-// Finds direct links without datagrams: probes take a slower way, and a lost peer is noticed later.
+// Finds direct links on which datagrams do not work: probes take a slower path, and a lost peer is detected later.
 
 import type { Check } from '../finding.ts';
 

@@ -1,4 +1,4 @@
-// Finds machines whose firewall refuses by default, and has no rule for the ports of the peer or for its pods.
+// Finds machines whose firewall denies by default, and has no rule for the peer's ports or for its pods.
 
 import type { Check, Finding } from '../finding.ts';
 

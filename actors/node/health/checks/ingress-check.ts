@@ -1,4 +1,4 @@
-// Finds machines that should answer for Ingresses and do not, and namespaces that fill the proxy's configuration.
+// Finds machines that should serve Ingresses and do not, and namespaces that fill the proxy's configuration.
 
 import { NAMESPACE_ENTRIES_LIMIT, TOTAL_ENTRIES_LIMIT } from '../../../objects/ingress/budget.ts';
 import type { ProxyReport } from '../../../objects/ingress/proxy-report.ts';

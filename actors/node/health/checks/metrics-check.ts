@@ -1,4 +1,4 @@
-// Finds metrics that are not kept: pods that give none or too many, and disks that take none.
+// Finds metrics that are not recorded: pods that export none or too many, and disks that cannot be written.
 
 import type { Check } from '../finding.ts';
 

@@ -23,7 +23,7 @@ export const podNetworkCheck: Check = ({ peers }) =>
       const sentence = `${name} has no CNI programs: pods get no address`;
       findings.push(fault(sentence, 'install the package containernetworking-plugins'));
     }
-    // A peer sees to it itself where it makes the network.
+    // A peer that manages the pod network enables forwarding itself.
     if (forwards === false && networks?.configurations !== 0) {
       const sentence = `the kernel of ${name} does not forward packets: its pods reach nobody elsewhere`;
       const remedy = 'sysctl -w net.ipv4.ip_forward=1, and the same line in /etc/sysctl.d/';

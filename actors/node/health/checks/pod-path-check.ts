@@ -1,4 +1,4 @@
-// Finds pairs of machines whose pods do not reach each other with full packets, or only over their peers.
+// Finds pairs of machines whose pods cannot exchange MTU-sized packets, or can do so only through the mesh.
 
 import type { Check, Finding } from '../finding.ts';
 
@@ -6,7 +6,7 @@ import type { Check, Finding } from '../finding.ts';
 const CARRIED = 'skein-mesh';
 const USUAL_PORT = 7_480;
 
-/** Firewalls refuse by default what enters a machine, also from the links of pods. */
+/** Firewalls deny incoming traffic by default, including traffic from the pod network's links. */
 const openPorts = (port = USUAL_PORT): string => {
   const last = port + 2;
   return `ufw allow ${port}:${last}/udp, or firewall-cmd --permanent --add-port=${port}-${last}/udp and firewall-cmd --reload`;
@@ -29,7 +29,7 @@ export const podWayCheck: Check = ({ peers }) => {
       .filter(({ isOpen, link }) => isOpen && link === CARRIED)
       .map((way) => ({ name, way })),
   );
-  // Each pair once, although both ends tell of it.
+  // Each pair once, although both ends report it.
   const pairs = new Map(carried.map((one) => [[one.name, one.way.node].sort().join(), one]));
   const slow = [...pairs.values()].map(({ name, way: { node, hasWire, port } }): Finding => ({
     check: 'pod ways',

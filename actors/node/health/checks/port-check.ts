@@ -1,4 +1,4 @@
-// Finds machines whose outgoing connections may take the ports of Services.
+// Finds machines whose ephemeral port range overlaps the NodePort range.
 
 import type { Check } from '../finding.ts';
 

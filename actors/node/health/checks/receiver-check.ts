@@ -1,4 +1,4 @@
-// Finds receivers that cannot be told of alerts.
+// Finds alert receivers that cannot be reached.
 
 import type { Check } from '../finding.ts';
 

@@ -1,4 +1,5 @@
-// Finds machines that lack the program or the module for volumes which the zone uses, and volumes on lost machines.
+// Finds machines that lack the program or kernel module for volume types that the zone uses, and volumes on lost
+// machines.
 
 import { lostClaimRemedy } from '../../../objects/storage/lost-claims.ts';
 import { sayingOff } from '../../../objects/storage/volume-holders.ts';
@@ -28,7 +29,7 @@ export const volumeCheck: Check = ({ peers, volumeTypes = [] }) =>
     }),
   );
 
-/** Others may write to such a volume only when a person has looked after the machine. */
+/** Other nodes may write to such a volume only after an administrator has dealt with the lost machine. */
 export const heldVolumeCheck: Check = ({ heldVolumes = [] }) =>
   heldVolumes.map(({ volume, node, hasNode }) => ({
     check: 'volumes',

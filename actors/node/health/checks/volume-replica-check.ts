@@ -1,4 +1,4 @@
-// Finds data that is on one machine although it should be on two, and machines that can keep no copies.
+// Finds replicated volumes whose data is on only one machine, and machines that cannot hold volume replicas.
 
 import type { Check } from '../finding.ts';
 

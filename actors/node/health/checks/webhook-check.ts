@@ -1,4 +1,4 @@
-// Finds webhooks that do not answer, which may stop all writes that they judge or convert.
+// Finds admission and conversion webhooks that do not answer, which may block all writes that they handle.
 
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import type { Check, Finding } from '../finding.ts';
@@ -22,7 +22,7 @@ export const webhookCheck: Check = ({ peers, servers = [] }) =>
     const since = timestamp(Math.min(...seen.map(({ sinceMs }) => sinceMs)));
     const what = `${webhook.title} of ${object}`;
     const history = `${effects.join(' and ')} since ${since}`;
-    // That others reach it does not help those peers that do not.
+    // A webhook that other peers reach is still a problem for the peers that do not.
     const failing = seen.filter(({ answersAgain }) => !answersAgain);
     const check = 'webhooks';
     if (failing.length === 0) {

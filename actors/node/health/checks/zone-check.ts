@@ -1,4 +1,5 @@
-// What the log says of the zone and the peers do not bear out: members that nobody has met, a lost quorum, machines without a Node.
+// Finds mismatches between the Raft membership and the live peers: members never seen, a lost quorum, machines without
+// a Node.
 
 import type { Check, Finding } from '../finding.ts';
 
@@ -28,7 +29,7 @@ export const zoneCheck: Check = ({ zone, nameOf }) => {
           : `start ${names(missing)}; if most voters are lost for good, run on each survivor: systemctl stop skein; skein recover --dry-run`,
     });
   }
-  // A single voter never has one to spare; those that had must get it back.
+  // A zone with a single voter never has one to spare. A zone that had a spare must get it back.
   const isLast = here === Math.floor(voters.length / 2) + 1;
   if (hasLeader && missingVoters.length > 0 && isLast) {
     findings.push({

@@ -1,4 +1,4 @@
-// Finds zones that have no room for the copies of another one, should that be lost, and pending rollbacks.
+// Finds zones that lack the capacity to take over another zone's replicas if it is lost, and pending rollbacks.
 
 import type { Check } from '../finding.ts';
 

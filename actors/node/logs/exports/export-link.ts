@@ -1,4 +1,5 @@
-// Sends logs to a place outside the cluster as copies go to another peer: what it has not taken is sent again.
+// Exports pod logs to an external sink with the log replication mechanism: whatever the sink has not acknowledged is
+// sent again.
 
 import type { CopyBatch } from '../replicas/replica-batch.ts';
 import type { CopyLink } from '../replicas/replica-session.ts';
@@ -7,7 +8,7 @@ import type { PodRecord } from '../pod-record.ts';
 import type { Cursor, LogTarget } from './log-target.ts';
 import { lokiStreams, wholeLines } from './loki-lines.ts';
 
-/** What is sent at most of what was written while the place was away, as it lies in the archive. */
+/** The most backlog that is sent after an outage of the sink, measured by its size in the archive. */
 const HAND_IN_LIMIT_BYTES = 1024 ** 3;
 
 export function createExportLink(target: LogTarget, node: string): CopyLink {

@@ -1,4 +1,4 @@
-// Sends what the pods of this machine write to a place outside the cluster. While that is away, the archive keeps it.
+// The actor that exports this machine's pod logs to an external sink. The archive buffers them while the sink is down.
 
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import type { LiveLog } from '../archive-paths.ts';
@@ -34,7 +34,7 @@ type ExporterMessage =
 
 interface ExporterState extends ExporterOptions {
   readonly session: CopySession | undefined;
-  /** The last attempt failed, and that was told. */
+  /** The last attempt failed, and that was logged. */
   readonly isStuck: boolean;
   readonly stop: () => void;
 }

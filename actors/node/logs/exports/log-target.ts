@@ -1,4 +1,4 @@
-// The port to a place outside the cluster that gets all logs, and how far it has them.
+// The port for an external log sink, and the cursor that says how much it has received.
 
 import type { HeldFiles } from '../replicas/replica-protocol.ts';
 import type { LokiStream } from './loki-lines.ts';
@@ -6,7 +6,7 @@ import type { LokiStream } from './loki-lines.ts';
 export type Cursor = Omit<HeldFiles, 'roomBytes'>;
 
 export interface LogTarget {
-  /** Resolves when they are there, or surely unwanted. Rejects when they must be sent again. */
+  /** Resolves when the lines are stored, or permanently rejected. Rejects when they must be sent again. */
   readonly push: (streams: readonly LokiStream[]) => Promise<void>;
   readonly readCursor: () => Promise<Cursor>;
   readonly writeCursor: (cursor: Cursor) => Promise<void>;

@@ -1,4 +1,4 @@
-// Turns new bytes of logs into what Loki takes: streams with labels, and lines with their time. Pure.
+// Converts new log bytes to Loki's push format: labelled streams of timestamped lines. Pure.
 
 import { parseCriLine } from '../../../objects/logs/cri-log.ts';
 import type { CriStream } from '../../../objects/logs/cri-log.ts';
@@ -14,19 +14,19 @@ export interface LokiStream {
 }
 
 const NEWLINE = 0x0a;
-/** A line that is longer is not waited for. */
+/** A longer line is sent without waiting for its end. */
 const LINE_LIMIT_BYTES = 64 * 1024;
-/** Where the part of a second stands in a time. */
+/** The position of the fractional seconds in a timestamp. */
 const FRACTION = [20, 29] as const;
 
-/** Up to where this part has whole lines. The rest is asked for again. */
+/** The length of the complete lines in this part. The rest is read again later. */
 export function wholeLines({ bytes, endedMs }: Pick<CopyPart, 'bytes' | 'endedMs'>): number {
   const edge = bytes.lastIndexOf(NEWLINE) + 1;
   const isLong = edge === 0 && bytes.length >= LINE_LIMIT_BYTES;
   return endedMs !== undefined || isLong ? bytes.length : edge;
 }
 
-/** One or two streams, since what a program writes to standard error has a label of its own. */
+/** One or two streams, since stderr has its own label. */
 export function lokiStreams(
   { log, bytes }: Pick<CopyPart, 'log' | 'bytes'>,
   pod: PodRecord,
@@ -43,7 +43,7 @@ export function lokiStreams(
     const line = parseCriLine(text.subarray(start, end));
     start = end + 1;
     const at = line && readLineTime(line.time);
-    // Half a line, from a disk that was full.
+    // A line truncated by a full disk.
     if (at === undefined) continue;
     const known = streams.get(line!.stream) ?? {
       stream: { ...place, stream: line!.stream, ...(app !== undefined && { app }) },

@@ -1,4 +1,4 @@
-// Adapter: a Loki, by its push API. A file names it, and another one remembers what it has.
+// Adapter: Loki's push API. One file has the URL, and another stores the export cursor.
 //
 //   https://user:password@loki.example.org
 //   X-Scope-OrgID: team-a                        further lines are headers
@@ -11,14 +11,14 @@ import type { LogTarget } from './log-target.ts';
 
 const PUSH_PATH = '/loki/api/v1/push';
 const ANSWER_LIMIT_MS = 15_000;
-/** Of what it says when it refuses. */
+/** How much of Loki's error response is reported. */
 const TOLD_LETTERS = 300;
 const BAD_REQUEST = 400;
 
 const cursorFile = heldFiles.omit({ roomBytes: true });
 
 export interface LokiTargetOptions {
-  /** The file that names it. Read for each push, so that a password can change. */
+  /** The file with the URL and headers. Read for each push, so that a password can change. */
   readonly file: string;
   readonly cursor: string;
   readonly log: Logger;
@@ -40,7 +40,7 @@ export function createLokiTarget({ file, cursor, log }: LokiTargetOptions): LogT
       if (answer.ok) return;
       const why = `${new URL(url).host} answers ${answer.status}: ${said}`;
       if (answer.status !== BAD_REQUEST) throw new SkeinError('unavailable', why);
-      // Such as lines that are too old for it. It would never take them.
+      // For example, lines that are too old. Loki would never accept them.
       if (refused !== said) log.warn('some lines were refused, and are not sent again', { why });
       refused = said;
     },
@@ -48,7 +48,7 @@ export function createLokiTarget({ file, cursor, log }: LokiTargetOptions): LogT
       try {
         return cursorFile.parse(JSON.parse(await readFile(cursor, 'utf8')));
       } catch {
-        // None yet, or a damaged one: then lines may come twice.
+        // The cursor is missing or damaged, so lines may be sent twice.
         return { upToMs: 0, growing: {}, whole: [] };
       }
     },
@@ -64,7 +64,7 @@ async function readPlace(
 ): Promise<{ readonly url: string; readonly headers: Readonly<Record<string, string>> }> {
   const [first = '', ...others] = (await readFile(file, 'utf8')).trim().split('\n');
   if (!URL.canParse(first) || !/^https?:/.test(first)) {
-    // It may have a password, so it is not repeated.
+    // The line may contain a password, so it is not quoted.
     const why = `the first line of ${file} is no URL such as https://loki.example.org`;
     throw new SkeinError('invalid', why);
   }

@@ -1,4 +1,5 @@
-// The port to the logs of this machine, as their copies are made of them. A file is the same bytes wherever it lies.
+// The port for reading this machine's pod logs for replication. A file has the same bytes whether it is live or
+// archived.
 
 import type { LiveLog } from '../archive-paths.ts';
 import type { NumberedFile } from '../segment-name.ts';
@@ -7,7 +8,7 @@ import type { CopyBatch } from './replica-batch.ts';
 
 export interface OwnFile extends NumberedFile {
   readonly podUid: string;
-  /** How long it is. Undefined in the archive, where reading tells. */
+  /** The file's size. Undefined for archived files, whose size is found by reading them. */
   readonly bytes: number | undefined;
   /** When it was written last. Undefined while its log may go on in it. */
   readonly endedMs: number | undefined;
@@ -17,16 +18,16 @@ export interface OwnFile extends NumberedFile {
 
 export interface ReadBytes {
   readonly bytes: Uint8Array;
-  /** There is nothing more now. */
+  /** Whether the read reached the current end of the file. */
   readonly isAll: boolean;
-  /** When the file was written last, if these are its last bytes for good. */
+  /** When the file was last written, if it is complete and these are its final bytes. */
   readonly endedMs: number | undefined;
 }
 
 export interface OwnLogs {
-  /** What the containers of this machine have, also of those that have ended. */
+  /** The log files of this machine's containers, including those that have exited. */
   readonly files: (live: readonly LiveLog[]) => readonly OwnFile[];
-  /** What is in the archive and ended since then: the newest, up to `mostBytes` as it lies there. */
+  /** The newest archived files that ended after `sinceMs`, up to `mostBytes` by their size in the archive. */
   readonly archivedSince: (sinceMs: number, mostBytes: number) => Promise<readonly OwnFile[]>;
   /** The file that has come into the archive's inbox under this name. */
   readonly arrived: (name: string) => OwnFile | undefined;
@@ -36,7 +37,7 @@ export interface OwnLogs {
     offset: number,
     mostBytes: number,
   ) => Promise<ReadBytes | undefined>;
-  /** Undefined while nobody knows whose a log is. */
+  /** Undefined while the log's pod is unknown. */
   readonly podOf: (uid: string) => PodRecord | undefined;
   readonly zip: (batch: CopyBatch) => Promise<Uint8Array>;
 }

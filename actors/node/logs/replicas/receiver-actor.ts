@@ -1,4 +1,4 @@
-// Keeps copies of other peers' logs, and tells all whose it has.
+// The actor that receives replicas of other peers' pod logs, and advertises by gossip whose replicas it holds.
 
 import type { Mesh } from '../../../../mesh/index.ts';
 import { doorOf } from '../../../../runtime/index.ts';
@@ -15,7 +15,7 @@ export interface CopiesOptions {
 type CopiesMessage = CopiesQuestion | { readonly type: 'done'; readonly answer: () => void };
 
 interface CopiesState extends CopiesOptions {
-  /** What all know of it, as text. */
+  /** What was last advertised, as text. */
   readonly told: string;
 }
 

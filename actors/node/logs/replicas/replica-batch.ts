@@ -1,16 +1,16 @@
-// New bytes of several logs, as they go to the peer that keeps their copies. Pure.
+// The schema of a log replication batch: new bytes of several logs, sent to the peer that holds their replicas. Pure.
 
 import { z } from 'zod';
 import { readLogName } from '../segment-name.ts';
 import { podRecord } from '../pod-record.ts';
 
-/** Of lines, before they are packed. */
+/** Bytes of log lines, before compression. */
 export const BATCH_BYTES = 256 * 1024;
 /** Files in one batch. */
 export const PARTS_LIMIT = 1_000;
 
 const count = z.number().int().nonnegative();
-/** It becomes the name of a file. */
+/** The uid becomes a file name. */
 const POD_UID = /^[A-Za-z0-9][\w.-]{0,127}$/;
 
 const part = z.object({
@@ -26,11 +26,11 @@ export type CopyPart = Readonly<z.infer<typeof part>>;
 
 export const copyBatch = z.object({
   parts: z.array(part).max(PARTS_LIMIT),
-  /** Whose logs these are, if that was not told before. */
+  /** The records of the logs' pods, unless they were sent before. */
   pods: z.array(podRecord.refine(({ uid }) => POD_UID.test(uid))).max(PARTS_LIMIT),
   /** When these bytes were read. */
   atMs: count,
-  /** With this batch, all is there that was written until then. */
+  /** With this batch, the replica has everything written up to `atMs`. */
   isAll: z.boolean(),
 });
 export type CopyBatch = Readonly<z.infer<typeof copyBatch>>;

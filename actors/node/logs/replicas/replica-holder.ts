@@ -1,4 +1,4 @@
-// Chooses the peer that keeps copies of this one's logs. Pure.
+// Chooses the peer that holds the replicas of this peer's pod logs. Pure.
 
 import type { Member } from '../../../../mesh/index.ts';
 import { hash32 } from '../../../kinds/values/stable-hash.ts';
@@ -9,14 +9,17 @@ const FAILURE_DOMAIN = 'topology.kubernetes.io/zone';
 const domainOf = (member: Member | undefined): string | undefined =>
   member?.facts.labels?.[FAILURE_DOMAIN];
 
-/** Whether it is there and takes copies. Peers of the first release do not say so, and are not asked. */
+/**
+ * Whether the member is alive and accepts log replicas. Peers of the first release do not advertise that, and are not
+ * used.
+ */
 export const canHold = (member: Member | undefined): boolean =>
   member?.facts.logCopies !== undefined &&
   (member.status === 'alive' || member.status === 'suspect');
 
 /**
- * One in another failure domain if there is any, and then the one that has copies already, so that little is sent
- * twice. Among equals, the order is another one for each peer. `before` is the choice until now.
+ * Prefers a peer in another failure domain, and then one that already has replicas, so that little is sent twice. Ties
+ * are broken differently for each peer. `before` is the current choice.
  */
 export function copyHolder(
   self: string,
@@ -31,7 +34,7 @@ export function copyHolder(
       const isKnown = facts.logCopies !== undefined && Object.hasOwn(facts.logCopies, self);
       const merits = [domainOf(member) !== own, peer === before, isKnown];
       const merit = merits.reduce((sum, has) => sum * 2 + Number(has), 0);
-      // What stands first is mixed best.
+      // The hash mixes its first characters best.
       return { peer, merit, rank: hash32(`${peer}/${self}`) };
     });
   offers.sort((a, b) => b.merit - a.merit || a.rank - b.rank || (a.peer < b.peer ? -1 : 1));

@@ -1,18 +1,18 @@
-// Finds who has copies of logs whose own peer did not answer. Pure.
+// Finds the peers that hold log replicas for peers that did not answer a search. Pure.
 
 import type { Member } from '../../../../mesh/index.ts';
 
 export interface CopyFound {
-  /** Whose logs they are. */
+  /** The peer that wrote the logs. */
   readonly peer: string;
   readonly node: string;
-  /** The node that has them. */
+  /** The node that holds the replica. */
   readonly from: string;
 }
 
 /**
- * Also of machines that have left the cluster, or came back as another peer. `answered` are the peers that have told
- * what they have themselves. With `only`, those of this node.
+ * Includes machines that have left the cluster or rejoined as another peer. `answered` are the peers that returned
+ * their own logs. With `only`, just that node's replicas.
  */
 export const copiesFor = (
   members: readonly Member[],

@@ -1,4 +1,4 @@
-// Remembers how much of each file has a copy, and says what is to be sent next. Pure.
+// Tracks how much of each log file has been replicated, and decides what to send next. Pure.
 //
 //   grows --sent as it comes--> complete --its last bytes sent--> whole --no longer here--> forgotten
 
@@ -9,10 +9,10 @@ import type { OwnFile } from './own-logs.ts';
 
 interface Entry {
   readonly file: OwnFile;
-  /** How many of its bytes are there. */
+  /** How many of its bytes the replica has. */
   readonly sent: number;
   readonly isWhole: boolean;
-  /** It was no longer listed the last time. */
+  /** It was missing from the last listing. */
   readonly isGone: boolean;
 }
 
@@ -21,15 +21,15 @@ export interface CopyProgress {
   readonly seen: (files: readonly OwnFile[]) => void;
   /** Call this with what has come into the archive. */
   readonly arrived: (file: OwnFile) => void;
-  /** What short logs have to say comes first, so that none waits for a chatty one. Archived files are last. */
+  /** Logs with little to send come first, so that they do not wait for a noisy one. Archived files come last. */
   readonly next: () => readonly { readonly file: OwnFile; readonly offset: number }[];
-  /** `bytes` are there now of the file of this part. */
+  /** Records that the replica now has `bytes` of this part's file. */
   readonly taken: (part: CopyPart, bytes: number) => void;
-  /** Call this for a file that must have no copy, or is gone. */
+  /** Call this for a file that must not be replicated, or is gone. */
   readonly skip: (file: OwnFile) => void;
 }
 
-/** `files` are those of containers, and `archived` those in the archive that end after what is held. */
+/** `files` are the containers' files, and `archived` the archived files that are newer than what the replica has. */
 export function createCopyProgress(
   held: HeldFiles,
   files: readonly OwnFile[],
@@ -64,7 +64,7 @@ export function createCopyProgress(
       for (const file of now) put(fileName(file), { file, isGone: false });
       for (const [name, { file, isWhole, isGone }] of entries) {
         if (here.has(name)) continue;
-        // Only the second time, because its arrival in the archive may be told after this.
+        // Only at the second miss, because the file's arrival in the archive may be reported after the first.
         if (isWhole && isGone) entries.delete(name);
         else if (isWhole) put(name, { file, isGone: true });
         else if (file.bytes !== undefined) {

@@ -1,4 +1,4 @@
-// What a peer says to the one that keeps copies of its logs.
+// The log replication protocol between a peer and the holder of its replicas.
 //
 //   begin --> what is there already
 //   take: new bytes of some files --> how much of each is there now
@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { question } from '../../../../runtime/index.ts';
 import type { ActorRef, Protocol } from '../../../../runtime/index.ts';
 
-/** Packed, as `replica-batch.ts` has it. */
+/** The compressed size of a batch as defined in `replica-batch.ts`. */
 const BATCH_LIMIT_BYTES = 2 * 1024 * 1024;
 
 /** Why nothing was done. */
@@ -16,9 +16,9 @@ export interface Refusal {
 }
 
 export const heldFiles = z.object({
-  /** All that was written until then is there. */
+  /** The replica has everything written up to this time. */
   upToMs: z.number(),
-  /** How much may be handed in of what was written since. */
+  /** How much of the backlog since then may be sent. */
   roomBytes: z.number().nonnegative(),
   /** The bytes of files that are not complete, by their names. */
   growing: z.record(z.string(), z.number().int().nonnegative()),

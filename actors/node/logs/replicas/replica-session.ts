@@ -1,4 +1,4 @@
-// Brings the copies of this peer's logs up to date at the peer that keeps them, batch by batch.
+// A log replication session: brings the replicas of this peer's logs up to date at their holder, batch by batch.
 
 import type { Clock } from '../../../../runtime/index.ts';
 import type { PodRecord } from '../pod-record.ts';
@@ -8,10 +8,10 @@ import { createCopyProgress } from './replica-progress.ts';
 import type { HeldFiles } from './replica-protocol.ts';
 import type { OwnFile, OwnLogs } from './own-logs.ts';
 
-/** Of a chatty log, so much is sent until the others are looked at again. */
+/** How many batches of a noisy log are sent before the other logs are checked again. */
 const BATCHES = 16;
 
-/** The way to the peer that keeps the copies. Both reject when it does not answer, or refuses. */
+/** The connection to the replica holder. Both calls reject if it does not answer, or refuses. */
 export interface CopyLink {
   readonly begin: () => Promise<HeldFiles>;
   /** Resolves with how much there is of each file then. */
@@ -21,7 +21,7 @@ export interface CopyLink {
 export interface CopySession {
   /** Sends what is new. Returns whether there is more to send soon. */
   readonly round: (files: readonly OwnFile[]) => Promise<boolean>;
-  /** Tells of a file that has come into the archive. */
+  /** Reports a file that has arrived in the archive. */
   readonly arrived: (name: string) => void;
 }
 
@@ -35,7 +35,7 @@ export async function openCopySession(
   const held = await link.begin();
   const archived = await own.archivedSince(held.upToMs, held.roomBytes);
   const progress = createCopyProgress(held, files, archived);
-  /** Pods that the other peer knows. */
+  /** Pods whose records the holder already has. */
   const told = new Set<string>();
 
   const collect = async (
@@ -53,7 +53,7 @@ export async function openCopySession(
       }
       const pod = own.podOf(file.podUid);
       if (pod === undefined || !mayLeave(pod)) {
-        // Of a container that has just started, it will soon be known whose it is.
+        // For a container that has just started, the pod's record will be available soon.
         if (pod !== undefined || file.bytes === undefined) progress.skip(file);
         continue;
       }
@@ -61,7 +61,7 @@ export async function openCopySession(
       const { log, number } = file;
       if (read === undefined) {
         if (offset === 0) progress.skip(file);
-        // Its rest was deleted here. What is there is all that there will ever be.
+        // The rest of the file was deleted here, so the replica is as complete as it will ever be.
         else parts.push({ log, number, offset, bytes: new Uint8Array(), endedMs: atMs });
         continue;
       }
@@ -89,7 +89,7 @@ export async function openCopySession(
         for (const { uid } of pods) told.add(uid);
         for (const [index, part] of parts.entries()) progress.taken(part, sizes[index] ?? 0);
         if (isAll) return false;
-        // What is in the archive already has time.
+        // Files that are already in the archive are not urgent.
         if (isPast) return true;
       }
       return true;
@@ -101,5 +101,5 @@ export async function openCopySession(
   };
 }
 
-/** Events are kept by two peers already. */
+/** Events are already archived by two peers. */
 const mayLeave = ({ what, staysHere }: PodRecord): boolean => what === 'logs' && staysHere !== true;

@@ -1,4 +1,4 @@
-// Sees to it that what the pods of this machine write has a copy at another peer within seconds.
+// The actor that replicates this machine's pod logs to another peer within seconds.
 //
 //   look --nothing new--> wait --> look        nothing is sent while nothing is written
 //     `--new lines--> batches --> look again soon while there is more
@@ -16,18 +16,18 @@ import { beginReply, copiesProtocol, takeReply } from './replica-protocol.ts';
 import type { CopiesQuestion } from './replica-protocol.ts';
 import type { OwnLogs } from './own-logs.ts';
 
-/** With the time for sending, no more than five seconds are lost with a machine. */
+/** Including the time to send, at most five seconds of logs are lost with a machine. */
 const LOOK_MS = 3_000;
-/** Without pods and their logs, neither the engine nor the disk is asked for so long. */
+/** While there are no pods and no logs, the engine and the disk are polled only this often. */
 const REST_MS = 60_000;
-/** Between parts of what was written before, so that a peer has time for other things. */
+/** The pause between batches of backlog, so that the peer has time for other work. */
 const PAUSE_MS = 100;
 /** After a failure. */
 const AGAIN_MS = 10_000;
 /** A peer that restarts is back within this time. */
 const AWAY_LIMIT_MS = 60_000;
 const ANSWER_LIMIT_MS = 15_000;
-/** Failures in a row until it is told. */
+/** Consecutive failures before one is logged. */
 const FAILURES_TOLD = 6;
 
 export interface CopierOptions {
@@ -36,7 +36,7 @@ export interface CopierOptions {
   readonly mesh: Pick<Mesh, 'self' | 'members' | 'member'>;
   readonly system: Pick<ActorSystem, 'ask' | 'ref'>;
   readonly own: OwnLogs;
-  /** How long logs are kept here, if they are deleted at some age. */
+  /** The retention time on this peer, if there is an age limit. */
   readonly keptMs: number | undefined;
   readonly watch: LogArchive['watch'];
   readonly liveLogs: () => Promise<readonly LiveLog[]>;
@@ -44,7 +44,7 @@ export interface CopierOptions {
 }
 
 interface Looked {
-  /** Undefined while there is nothing to copy. */
+  /** Undefined while there is nothing to replicate. */
   readonly session: CopySession | undefined;
   readonly hasMore: boolean;
   /** No container has a log here. */
@@ -57,13 +57,13 @@ type CopierMessage =
   | { readonly type: 'arrived'; readonly name: string };
 
 interface CopierState extends CopierOptions {
-  /** The peer that keeps the copies. */
+  /** The peer that holds the replicas. */
   readonly holder: string | undefined;
   readonly awaySinceMs: number | undefined;
   readonly session: CopySession | undefined;
   readonly failures: number;
   readonly restsUntilMs: number;
-  /** A log has come into the archive since the last look began. */
+  /** A log has arrived in the archive since the last poll began. */
   readonly hasArrived: boolean;
   readonly stop: () => void;
 }
@@ -151,7 +151,7 @@ function looked(state: CopierState, outcome: Result<Looked>, ctx: Doing): Copier
     ctx.log.warn('logs have no copy at another peer', { why: outcome.error.message });
   }
   ctx.after('look', AGAIN_MS, { type: 'look' });
-  // How much is there has to be asked again.
+  // A new session must ask the holder what it has.
   return { ...state, session: undefined, failures };
 }
 

@@ -1,4 +1,5 @@
-// The format of packed logs: blocks of lines, each a gzip member of its own, so that `zcat` reads a file and we any block.
+// The format of compressed logs: blocks of lines, each its own gzip member, so that `zcat` can read the file and Skein
+// can seek to any block.
 //
 //   gzip header │ extra field: version, length, times, filter │ packed lines │ gzip trailer      and so on
 
@@ -7,17 +8,17 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { filterOf } from '../ngram-bloom-filter.ts';
 import type { LineTime } from '../found-line.ts';
 
-/** Of lines, before they are packed. */
+/** Bytes of log lines, before compression. */
 export const BLOCK_BYTES = 256 * 1024;
 
 /** A line stays whole, so a block may be much larger. A damaged one must not fill the memory. */
 const LINES_LIMIT_BYTES = 64 * 1024 * 1024;
-/** Level 6 packs a seventh better and takes twice the time. */
+/** Level 6 compresses a seventh better and takes twice the time. */
 const LEVEL = 1;
 const GZIP_HEADER_BYTES = 10;
 const FLAGS_AT = 3;
 const HAS_EXTRA = 4;
-/** Which field of the extra ones is ours. */
+/** The id of Skein's subfield in the gzip extra field. */
 const FIELD_ID = 'SK';
 const VERSION = 1;
 /** The length of all extra fields, then the id and the length of ours. */
@@ -35,7 +36,7 @@ export interface BlockHead {
   readonly filter: Uint8Array;
 }
 
-/** `first` and `last` are the times of its outermost lines. */
+/** `first` and `last` are the times of the block's first and last lines. */
 export function packBlock(lines: Buffer, first: LineTime, last: LineTime): Buffer {
   const filter = filterOf(lines);
   const packed = gzipSync(lines, { level: LEVEL });
@@ -54,7 +55,7 @@ export function packBlock(lines: Buffer, first: LineTime, last: LineTime): Buffe
   return Buffer.concat([head, packed.subarray(GZIP_HEADER_BYTES)]);
 }
 
-/** The blocks of a file. What is behind a damaged one, or behind the place where a file was cut, cannot be read. */
+/** The block headers of a file. Blocks after a damaged one, or after a truncation, cannot be read. */
 export function readHeads(
   file: number,
   size: number,
@@ -88,7 +89,7 @@ function headIn(read: Buffer, offset: number): BlockHead | undefined {
   };
 }
 
-/** How long the lines of a block are, as its last bytes say. */
+/** The uncompressed size of a block, from its gzip trailer. */
 export function unpackedBytes(file: number, { offset, bytes }: BlockHead): number {
   const length = Buffer.alloc(4);
   readSync(file, length, 0, length.length, offset + bytes - length.length);

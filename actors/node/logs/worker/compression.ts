@@ -1,4 +1,4 @@
-// Packs the logs that have arrived.
+// Compresses the log files in the archive's inbox, safely against crashes.
 //
 //   inbox/X --packed as packed/.X.PID.part--> synced --renamed to packed/X.BEGUN.gz--> inbox/X deleted
 //
@@ -29,9 +29,9 @@ import { arrivedPieces, namesIn, packedPieces } from './segments.ts';
 import type { Piece } from './segments.ts';
 import { timesOf } from './raw-blocks.ts';
 
-/** Events that are older than this are packed, also if there are few. */
+/** Events older than this are compressed even if there are few. */
 const EVENTS_MS = 86_400_000;
-/** What a crash has left in the inbox, and signs of losses, are of no use any more after this time. */
+/** Crash leftovers in the inbox, and loss markers, are deleted after this time. */
 const LEFT_OVER_MS = 86_400_000;
 
 export function packArchive(task: PackTask): PackReport {
@@ -56,19 +56,19 @@ function packWaiting(places: ArchivePlaces): Pick<PackReport, 'packed' | 'troubl
       if (!known.has(identityOf(piece))) packPiece(places, piece);
       packed.push(piece);
     } catch (error) {
-      // It stays in the inbox, where it is searched too, and the next round tries again.
+      // The file stays in the inbox, where it can still be searched, and the next round tries again.
       trouble = (error as Error).message;
     }
   }
   if (packed.length > 0) {
-    // Once the new names are on the disk.
+    // Delete the originals only once the renames are durable.
     syncDirectory(places.packed);
     for (const { path } of packed) rmSync(path, { force: true });
   }
   return { packed: packed.length, trouble };
 }
 
-/** What a crash has left half done. In the inbox, another process may still be at it. */
+/** Removes partial files left by a crash. In the inbox, another process may still be writing them. */
 function removeLeftOvers({ packed, inbox }: ArchivePlaces): void {
   for (const name of namesIn(packed)) {
     if (name.startsWith('.')) rmSync(join(packed, name), { force: true });
@@ -81,7 +81,7 @@ function removeLeftOvers({ packed, inbox }: ArchivePlaces): void {
   }
 }
 
-/** Namespaces come and go, and the budget and the age limit count for what was kept of each. */
+/** Moves idle Event logs to the inbox, so that the budget and the age limit also apply to namespaces that are gone. */
 function takeIdleEvents({ events, inbox }: ArchivePlaces): void {
   const idleSinceMs = Date.now() - EVENTS_MS;
   for (const name of readdirSync(events)) {

@@ -1,4 +1,4 @@
-// The lines before and after one of them, also across the edges of its block. They end with the file.
+// Finds the context lines before and after a match, across block boundaries but not beyond the file.
 
 import type { LinePlace } from '../line-matcher.ts';
 import { lineTest } from '../line-matcher.ts';
@@ -40,7 +40,7 @@ function* following(block: Buffer, from: number, count: number): Generator<LineP
   }
 }
 
-/** A damaged block is told of when it is searched itself. */
+/** A damaged block is reported when it is searched itself. */
 function readable(open: Pick<OpenPiece, 'read'>, index: number): Buffer {
   try {
     return open.read(index);

@@ -1,4 +1,4 @@
-// Finds where files of a log are missing: they have consecutive numbers. Pure.
+// Finds gaps in a log, whose files have consecutive numbers. Pure.
 
 import type { LogQuestion } from '../peer-query.ts';
 import type { Piece } from './segments.ts';
@@ -11,8 +11,8 @@ export interface Gap {
 }
 
 /**
- * Gaps within the time that is asked for. That the oldest lines are gone is only told to those who want a log as a
- * whole, because it happens to every long one.
+ * The gaps within the queried time range. Missing oldest lines are reported only to queries for a whole log, because
+ * every long log loses them.
  */
 export function missingPieces(
   pieces: readonly Piece[],

@@ -1,11 +1,11 @@
-// A line as an answer has it. One that would be too long for it is cut, and says so.
+// Formats a log line for a search result. A line that is too long is truncated and marked as such.
 
 import { isUtf8 } from 'node:buffer';
 import type { FoundLine } from '../found-line.ts';
 
-/** As JSON it is up to seven times as long, and readers of answers take no more than 1 MiB at once. */
+/** As JSON a line is up to seven times as long, and readers accept at most 1 MiB per document. */
 const TEXT_LIMIT_BYTES = 128 * 1024;
-/** A character in UTF-8 has no more bytes. */
+/** The most bytes in a UTF-8 character. */
 const CHARACTER_BYTES = 4;
 
 /** `size` is that of the text, in bytes. */

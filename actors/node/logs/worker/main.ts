@@ -1,4 +1,4 @@
-// The archivist, a small program that a peer starts when logs are to be packed or searched, and ends when idle.
+// The log worker: a small process that a peer starts to compress or search logs, and stops when it is idle.
 //
 //   one task a line --> the documents of its answer, one a line --> {"done":true}
 
@@ -9,11 +9,11 @@ import { shrinkArchive } from './retention.ts';
 import { packArchive } from './compression.ts';
 import { searchLogs } from './search.ts';
 
-/** Documents are written together. */
+/** Output is buffered up to this length. */
 const WRITE_LENGTH = 64 * 1024;
 const STANDARD_OUTPUT = 1;
 
-/** Waits until the peer has taken it, so that an answer does not fill the memory. */
+/** Blocks until the peer has read the text, so that a response does not fill the memory. */
 function tell(text: string): void {
   const bytes = Buffer.from(text);
   for (let done = 0; done < bytes.length;) done += writeSync(STANDARD_OUTPUT, bytes, done);

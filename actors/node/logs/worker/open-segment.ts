@@ -1,4 +1,4 @@
-// One file of a log, packed or not, as numbered blocks of lines.
+// Opens one log segment, compressed or not, as numbered blocks of lines.
 
 import { closeSync, fstatSync, openSync } from 'node:fs';
 import { readBlock, readHeads } from './compressed-blocks.ts';
@@ -17,7 +17,7 @@ export interface OpenPiece {
   readonly close: () => void;
 }
 
-/** Undefined when it is no longer at this path: it was moved, packed or deleted meanwhile. */
+/** Undefined if the file is no longer at this path: it was moved, compressed or deleted meanwhile. */
 export function openPiece({ path, inode, isPacked }: Piece): OpenPiece | undefined {
   let file: number;
   try {

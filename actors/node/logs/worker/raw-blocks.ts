@@ -1,4 +1,4 @@
-// Reads a log as its writer left it in blocks of whole lines, from any place.
+// Reads an uncompressed log file in blocks of whole lines, with random access.
 
 import { readSync } from 'node:fs';
 import { readLineTime } from '../found-line.ts';
@@ -7,7 +7,7 @@ import { BLOCK_BYTES } from './compressed-blocks.ts';
 
 const NEWLINE = 0x0a;
 const SPACE = 0x20;
-/** How much is read at once when a line goes on behind its block. */
+/** How much is read at a time when a line continues past its block. */
 const MORE_BYTES = 32 * 1024;
 
 export const blockCount = (size: number): number => Math.ceil(size / BLOCK_BYTES);
@@ -16,7 +16,7 @@ export const blockCount = (size: number): number => Math.ceil(size / BLOCK_BYTES
 export function readRawBlock(file: number, size: number, index: number): Buffer {
   const begin = index * BLOCK_BYTES;
   const end = Math.min(size, begin + BLOCK_BYTES);
-  // With the byte before, which says whether a line begins here.
+  // Includes the previous byte, which shows whether a line begins here.
   const from = Math.max(0, begin - 1);
   let read = bytesAt(file, from, end - from);
   if (begin > 0) {
@@ -47,7 +47,7 @@ export function timeAt(lines: Buffer, start: number): LineTime | undefined {
   return space === -1 ? undefined : readLineTime(lines.toString('latin1', start, space));
 }
 
-/** The times of the outermost lines that have one. */
+/** The times of the first and last lines that have a valid one. */
 export function timesOf(lines: Buffer): readonly [LineTime, LineTime] | undefined {
   let first: LineTime | undefined;
   for (let at = 0; at < lines.length && first === undefined; at = lines.indexOf(NEWLINE, at) + 1) {

@@ -1,4 +1,4 @@
-// What a peer remembers of another one whose logs have a copy here: whose they are, and until when they are whole.
+// The metadata of a log replica: which peer it is from, and up to when it is complete.
 
 import { readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { z } from 'zod';
@@ -14,7 +14,7 @@ const about = z.object({
 });
 type AboutCopies = Readonly<z.infer<typeof about>>;
 
-/** Undefined if nothing is here of it, or the file was damaged. */
+/** Undefined if there is no replica, or the file is damaged. */
 export function readAbout({
   about: path,
 }: Pick<CopyPlaces, 'about'>): (AboutCopies & { readonly upToMs: number }) | undefined {
@@ -26,13 +26,13 @@ export function readAbout({
   }
 }
 
-/** A machine that has written nothing for so long may be gone for good. */
+/** A machine that has sent nothing for this long may be gone permanently. */
 const SILENT_MS = 86_400_000;
 
 export const isSilent = (places: Pick<CopyPlaces, 'about'>): boolean =>
   (readAbout(places)?.upToMs ?? 0) < Date.now() - SILENT_MS;
 
-/** All that was written until `upToMs` is here. */
+/** Records that the replica has everything written up to `upToMs`. */
 export const noteWhole = ({ about: path }: Pick<CopyPlaces, 'about'>, upToMs: number): void =>
   utimesSync(path, upToMs / 1_000, upToMs / 1_000);
 
@@ -43,6 +43,6 @@ export function writeAbout(places: Pick<CopyPlaces, 'about'>, told: AboutCopies)
   noteWhole(places, before?.upToMs ?? 0);
 }
 
-/** One for each peer whose logs have a copy here. */
+/** One for each peer whose logs are replicated here. */
 export const allCopies = (directory: string): readonly CopyPlaces[] =>
   namesIn(copiesIn(directory)).map((peer) => copyPlaces(directory, peer));

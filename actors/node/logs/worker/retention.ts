@@ -1,4 +1,5 @@
-// Keeps the archive within its budget: deletes what is too old or too much, here and among the copies for other peers.
+// Log retention: deletes segments that are too old or over the budget, from this peer's archive and from the replicas
+// that it holds.
 
 import { rmSync, statSync, utimesSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
@@ -15,11 +16,11 @@ import { arrivedPieces, namesIn, packedPieces, readPodRecord, unknownPod } from 
 /** What a small file takes of the disk. */
 const DISK_BLOCK_BYTES = 4096;
 /**
- * How long a pod is remembered that nobody needs: it may have come while we packed, or its peer was down, and its last
- * log only comes now.
+ * How long an unused pod record is retained. The pod may have started during compression, or its peer was down and its
+ * last log is only arriving now.
  */
 const REMEMBERED_MS = 86_400_000;
-/** A disk that is short is not helped by less. */
+/** Freeing less than this does not relieve disk pressure. */
 const HELPFUL_BYTES = 64 * 1024 * 1024;
 
 type Kept = Pick<PackReport, 'deletedBytes' | 'deletedToMs' | 'bytes' | 'largest'>;
@@ -46,7 +47,7 @@ export function keepWithinBudget(
   };
 }
 
-/** Returns how much they take then. */
+/** Returns the size of the replicas afterwards. */
 function keepCopies(
   copies: readonly CopyPlaces[],
   budgetBytes: number,
@@ -55,7 +56,7 @@ function keepCopies(
   let growingBytes = 0;
   const held = copies.flatMap((places) => {
     const { keptMs = Infinity } = readAbout(places) ?? {};
-    // Who deletes old logs at home does not want them to stay elsewhere.
+    // The source peer's age limit applies to its replicas too.
     const sinceMs = Math.max(keptSinceMs, Date.now() - keptMs);
     const growing = growingPieces(places);
     const isGone = isSilent(places);
@@ -77,7 +78,7 @@ function keepCopies(
   return growingBytes + sumOf(held) - sumOf(gone);
 }
 
-/** Packs nothing before, because that takes time, and room that is not there. */
+/** Does not compress first, because that takes time, and space that is not available. */
 export function shrinkArchive({ directory }: ShrinkTask): ShrinkReport {
   const held = [archivePlaces(directory), ...allCopies(directory)].flatMap(heldPieces);
   const bytes = sumOf(held);
@@ -99,11 +100,11 @@ function deleteAll(pieces: readonly HeldPiece[]): void {
   for (const { path } of pieces) rmSync(path, { force: true });
 }
 
-/** With those that could not be packed. */
+/** Includes the segments that could not be compressed. */
 const heldPieces = (places: ArchivePlaces): readonly HeldPiece[] =>
   onDisk(places, [...packedPieces(places), ...arrivedPieces(places)]);
 
-/** Nobody has to give them up while their peer still adds to them. */
+/** These are not evicted while their peer is still appending to them. */
 const growingPieces = (places: CopyPlaces): readonly HeldPiece[] =>
   onDisk(
     places,
@@ -133,7 +134,7 @@ function onDisk(
   });
 }
 
-/** Deletes what is remembered of pods that are gone and have no log any more. */
+/** Deletes the records of pods that are gone and have no logs left. */
 function forgetPods(
   places: ArchivePlaces & Partial<CopyPlaces>,
   living: ReadonlySet<string>,
@@ -154,7 +155,7 @@ function forgetPods(
   }
 }
 
-/** Of a machine that is gone for good, nothing stays in the end. */
+/** Eventually nothing remains of a machine that is gone permanently. */
 function removeIfEmpty(places: CopyPlaces): void {
   const { about, growing, inbox, packed } = places;
   if ([growing, inbox, packed].some((place) => namesIn(place).length > 0)) return;

@@ -26,10 +26,10 @@ const ANSWER_LIMIT_BYTES = 8 * 1024 * 1024;
 /** Neighbouring lines share their context, so only this part of it counts towards that limit. */
 const CONTEXT_OVERLAP = 4;
 
-/** A line with its place. */
+/** A line with its position. */
 interface HeldLine extends Placed {
   readonly line: FoundLine;
-  /** Those before and after it. */
+  /** Its context lines. */
   readonly around: readonly HeldLine[];
 }
 
@@ -40,7 +40,7 @@ interface Searching {
   readonly isLate: () => boolean;
 }
 
-/** Newest first, and the end. */
+/** Yields the lines newest first, then the end marker. */
 export function* searchLogs(task: SearchTask): Generator<FoundLine | AnswerEnd> {
   const { question, directory, live } = task;
   const untilMs = performance.now() + task.withinMs;
@@ -71,7 +71,7 @@ export function* searchLogs(task: SearchTask): Generator<FoundLine | AnswerEnd> 
   }
   let searchedToMs: number | undefined;
   for (const piece of pieces) {
-    // What is left ended earlier. Files count in whole milliseconds, lines in fractions.
+    // The remaining segments ended earlier. File times are in whole milliseconds, while line times have fractions.
     if (piece.endedMs + 1 < Math.max(sinceMs, searching.newest.floorMs())) break;
     if ((piece.begunMs ?? -Infinity) > (question.untilMs ?? Infinity)) continue;
     const open = openPiece(piece) ?? openMoved(piece, pieces, listed);
@@ -103,7 +103,7 @@ function openMoved(
   return moved && openPiece(moved);
 }
 
-/** False when there was not enough time. */
+/** Returns false if the search timed out. */
 function searchPiece(
   { task, test, newest, isLate }: Searching,
   piece: Piece,
@@ -143,7 +143,7 @@ function searchPiece(
   return true;
 }
 
-/** A damaged block costs its own lines, and that is said. */
+/** A damaged block loses only its own lines, and is reported as a gap. */
 function linesOf(
   open: OpenPiece,
   index: number,
@@ -187,7 +187,7 @@ function heldLine(
   };
 }
 
-/** A line that was damaged stands at the end of its file. */
+/** A damaged line gets the end time of its file. */
 const timeIn = (lines: Buffer, { start }: LinePlace, { endedMs }: Piece): LineTime =>
   timeAt(lines, start) ?? noteTime(endedMs);
 
@@ -214,7 +214,7 @@ const heldGap = (
   record: PodRecord,
 ): HeldLine => heldNote(text, atMs, after, record, Infinity);
 
-/** A line that stands beside several is given once; and one that was asked for, as such. */
+/** A context line shared by several matches is returned once, and a matching line is never marked as context. */
 function withSurroundings(found: readonly HeldLine[]): readonly FoundLine[] {
   if (found.every(({ around }) => around.length === 0)) return found.map(({ line }) => line);
   const all = new Map<string, HeldLine>();

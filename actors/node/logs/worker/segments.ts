@@ -1,4 +1,4 @@
-// Finds all files of logs on this machine: those that are still written, those that have arrived, and those packed.
+// Lists all log segments on this machine: live files, the inbox, and compressed files.
 
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -17,7 +17,7 @@ export interface Piece extends PieceName {
   readonly inode: number | undefined;
 }
 
-/** None if it is not there. */
+/** Empty if the directory does not exist. */
 export const namesIn = (directory: string): readonly string[] => {
   try {
     return readdirSync(directory);
@@ -27,7 +27,7 @@ export const namesIn = (directory: string): readonly string[] => {
   }
 };
 
-/** A file that is moved between two looks is found in one of them, because it only moves towards the archive. */
+/** A file that is moved between two listings appears in one of them, because files move only towards the archive. */
 export function allPieces(directory: string, live: readonly LiveLog[]): readonly Piece[] {
   const places = archivePlaces(directory);
   const found = new Map<string, Piece>();
@@ -35,7 +35,7 @@ export function allPieces(directory: string, live: readonly LiveLog[]): readonly
   for (const piece of [...live, ...eventLogs(places)].flatMap(livePieces)) {
     found.set(identityOf(piece), piece);
   }
-  // Several may be of one file, and have the same time.
+  // Several segments may belong to one file and have the same time.
   for (const piece of growingPieces(directory)) found.set(piece.path, piece);
   for (const piece of arrivedPieces(places)) {
     found.set(identityOf(piece), piece);
@@ -70,7 +70,7 @@ const eventLogs = ({ events }: ArchivePlaces): readonly LiveLog[] =>
       path: join(events, name),
     }));
 
-/** Among copies: what another peer still writes. */
+/** In a replica: the files that the other peer is still writing. */
 const growingPieces = (directory: string): readonly Piece[] =>
   namesIn(growingIn(directory)).flatMap((name) => {
     const path = join(growingIn(directory), name);
@@ -98,7 +98,7 @@ export const packedPieces = ({ packed }: ArchivePlaces): readonly Piece[] =>
       : [{ ...found, path: join(packed, name), isPacked: true, inode: undefined }];
   });
 
-/** What is remembered of a pod. Undefined if nothing is, or its file was damaged. */
+/** Undefined if the pod has no record, or its file is damaged. */
 export function readPodRecord({ pods }: ArchivePlaces, uid: string): PodRecord | undefined {
   try {
     return podRecord.parse(JSON.parse(readFileSync(join(pods, `${uid}.json`), 'utf8')));
@@ -107,7 +107,7 @@ export function readPodRecord({ pods }: ArchivePlaces, uid: string): PodRecord |
   }
 }
 
-/** Only those who may read everything see logs of which nobody knows whose they are. */
+/** Logs of an unknown pod are visible only to users who may read everything. */
 export const unknownPod = (uid: string): PodRecord => ({
   uid,
   what: 'logs',

@@ -1,4 +1,5 @@
-// Answers a leaf for a few steps at a time: each step looks at all samples in its range, and that may be two weeks.
+// Evaluates a PromQL leaf a few steps at a time, since each step reads all samples in its range, which may be two
+// weeks.
 
 import { answerLeaf, stepsInTurn, visitsPerStep } from '../../../promql/leaf-answer.ts';
 import { NO_VALUE, stepCount } from '../../../promql/leaf.ts';
@@ -7,7 +8,7 @@ import type { QueryBudget } from '../../../promql/query-budget.ts';
 
 const PLAIN: readonly string[] = ['newest', 'newest_time', 'samples'];
 
-/** The same as `answerLeaf` gives. */
+/** Returns the same result as `answerLeaf`. */
 export async function answerInTurns(
   leaf: Leaf,
   steps: Steps,

@@ -1,4 +1,4 @@
-// Joins what several parts have of one series. Pure.
+// Merges the samples of one series from several parts of the store. Pure.
 
 import { NO_VALUE } from '../../../promql/leaf.ts';
 import type { Samples } from '../../../promql/leaf.ts';
@@ -22,8 +22,8 @@ export const rowsBetween = (
 ): readonly [number, number] => [countUntil(times, afterMs), countUntil(times, untilMs)];
 
 /**
- * Parts overlap when the clock was set back, a crash came between two steps of the store, or a namespace was made anew.
- * Then the later part counts, unless it only says that the series has ended.
+ * Parts overlap if the clock was set back, a crash came between two steps of the store, or a namespace was recreated.
+ * The later part then wins, unless it only marks the series as stale.
  */
 export function joinSamples(parts: readonly Samples[]): Samples {
   const filled = parts.filter(({ times }) => times.length > 0);

@@ -1,4 +1,4 @@
-// What this peer answers about its own series.
+// Evaluates queries against this peer's own series.
 
 import type { Clock } from '../../../../runtime/index.ts';
 import { foldInto } from '../../../promql/groups.ts';
@@ -15,12 +15,12 @@ import { answerInTurns } from './incremental-evaluation.ts';
 import { newestLines } from './newest-lines.ts';
 import { findSeries, storedSeries, visitSeries } from './stored-series.ts';
 
-/** How many values are worked out for one leaf, where they are not sent: a few seconds of work. */
+/** How many values are computed for one leaf if they are aggregated here instead of sent: a few seconds of work. */
 const FOLDED_LIMIT = 30_000_000;
 
 /** All work for one query is charged to one budget. Default: a budget of its own. */
 export interface PeerAnswers {
-  /** A few series at a time. Throws a `QuestionError` if there are too many. */
+  /** Yields a few series at a time. Throws a `QuestionError` if there are too many. */
   readonly answer: (
     question: LeafQuestion,
     budget?: QueryBudget,
@@ -63,7 +63,7 @@ function requireRoom(series: number, values: number): void {
   if (values > VALUES_LIMIT) throw tooManyValues();
 }
 
-/** What `only` of `LeafSource.find` leaves. */
+/** The labels that `only` in `LeafSource.find` leaves. */
 function wantedOf(labels: Labels, only: string | undefined): Labels {
   if (only === undefined) return labels;
   if (only === '') return labels.map((text, at) => (at % 2 === 0 ? text : ''));

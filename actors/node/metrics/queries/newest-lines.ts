@@ -1,4 +1,5 @@
-// The newest row as text. It is at hand, so no column is unpacked and no file is read.
+// Prints the newest sample of each series, for federation. These are in memory, so no column is decoded and no file is
+// read.
 
 import type { Clock } from '../../../../runtime/index.ts';
 import { shownLabels } from '../../../promql/labels.ts';
@@ -11,7 +12,7 @@ import { sampleLine } from '../../../promql/sample-line.ts';
 import type { SeriesHead } from '../store/series-head.ts';
 import { labelsOfSeries, metricNameOf, parseWork } from '../store/series-text.ts';
 
-/** About how long a message is. */
+/** The approximate length of a message. */
 const MESSAGE_LENGTH = 128 * 1024;
 
 export async function* newestLines(
@@ -22,7 +23,7 @@ export async function* newestLines(
 ): AsyncGenerator<string> {
   const atMs = times.at(-1) ?? -Infinity;
   if (clock.wallMs() - atMs >= LOOKBACK_MS) return;
-  // The next row may come in a pause.
+  // Copied, since the next row may be added during a pause.
   const row = Float64Array.from(texts, (_, series) => columns.last(series));
   budget.hold(row.byteLength);
   const tests = await budget.each(selectors, 1, (matchers) => ({

@@ -1,4 +1,4 @@
-// What peers ask each other about series, and how the answer is sent. Pure.
+// The messages of metrics queries between peers, and the encoding of their results. Pure.
 //
 //   asker: a question --> answers, a few series at a time --> `end`, or `refused` with what the asker can do
 
@@ -55,7 +55,7 @@ const bytes = z.instanceof(Uint8Array);
 
 export const seriesAnswer = z.union([
   z.object({
-    /** Which question this answers. */
+    /** The query that this message answers. */
     question: z.number().int().nonnegative(),
     series: z.array(z.object({ labels, values: bytes, times: bytes.optional() })),
   }),
@@ -80,7 +80,7 @@ export type SentSeries = Extract<SeriesAnswer, { series: unknown }>['series'][nu
 const sent = ({ buffer, byteOffset, byteLength }: Float64Array): SentSeries['values'] =>
   new Uint8Array(buffer as ArrayBuffer, byteOffset, byteLength);
 
-/** A copy, since numbers must begin at a multiple of eight. */
+/** Copied, since a Float64Array must be aligned to eight bytes. */
 const received = (bytes: Uint8Array): Float64Array =>
   new Float64Array(new Uint8Array(bytes.subarray(0, bytes.length & ~7)).buffer);
 

@@ -9,7 +9,7 @@ import type { PeerAnswers } from './local-results.ts';
 import { sentSeries, seriesQuestion } from './query-messages.ts';
 import type { SeriesAnswer, SeriesQuestion } from './query-messages.ts';
 
-/** About how long a message is. */
+/** The approximate size of a message. */
 const MESSAGE_BYTES = 256 * 1024;
 
 /** A message has a limit, and series of many steps reach it soon. */
@@ -25,7 +25,7 @@ function* inMessages<T>(all: readonly T[], bytesOf: (one: T) => number): Generat
   if (part.length > 0) yield part;
 }
 
-/** What a peer says to a question, part by part. */
+/** The messages of this peer's response to a query. */
 export async function* answersTo(
   answers: PeerAnswers,
   question: SeriesQuestion,

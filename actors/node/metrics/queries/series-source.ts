@@ -1,4 +1,4 @@
-// Asks all peers about their series, and answers those who ask this one.
+// Fans a metrics query out to all peers, and serves their queries to this peer.
 
 import type { Duplex } from 'node:stream';
 import { talkOver } from '../../../../mesh/index.ts';
@@ -23,7 +23,7 @@ const PROTOCOL = '/skein/series/1';
 const ANSWER_LIMIT_MS = 10_000;
 /** How many peers are asked at once; in a large cluster most links must first be opened. */
 const ASKED_LIMIT = 64;
-/** How many are asked at once for all that they have, which is in memory until it is handed on. */
+/** How many peers are asked at once for all their series, which stay in memory until they are passed on. */
 const WHOLE_LIMIT = 4;
 
 export interface SeriesSourceParts {
@@ -32,7 +32,7 @@ export interface SeriesSourceParts {
   readonly view: Pick<ObjectView, 'list'>;
   readonly mesh: Pick<Mesh, 'memberNamed' | 'openStream' | 'handleStream' | 'setFacts'>;
   readonly clock: Clock;
-  /** Undefined where no series are kept. */
+  /** Undefined if this peer stores no series. */
   readonly answers: PeerAnswers | undefined;
 }
 
@@ -58,10 +58,10 @@ function bytesOf(answer: SeriesAnswer): number {
   return 'lines' in answer ? textBytes(answer.lines) : 0;
 }
 
-/** Takes one message of a peer. Returns it without what other peers have said already. */
+/** Takes one message from a peer. Returns it without what other peers have already sent. */
 type Receive = (answer: SeriesAnswer) => SeriesAnswer;
 
-/** Refuses too much as soon as it arrives: many peers together could send more than this one has memory for. */
+/** Enforces the budget as messages arrive: many peers together could send more than this one has memory for. */
 function createReceiver(budget: QueryBudget): Receive {
   const seen = new Set<string>();
   const isNew = (key: string): boolean => seen.size < seen.add(key).size;
@@ -88,7 +88,7 @@ function createReceiver(budget: QueryBudget): Receive {
 function troubleWith(member: Member | undefined): string | undefined {
   if (member === undefined) return 'it is not a member';
   if (member.status === 'dead' || member.status === 'left') return `it is ${member.status}`;
-  // Peers of the first release end when they get a stream that they do not know.
+  // Peers of the first release crash on a stream of an unknown protocol.
   return member.facts.keepsSeries === true ? undefined : 'it keeps no metrics';
 }
 
@@ -173,7 +173,7 @@ export function createSeriesSource(parts: SeriesSourceParts): SeriesSource {
     return answers === undefined || nodes.includes(node) ? nodes : [...nodes, node];
   };
 
-  /** What those of them say that answer. Stops with the first `QuestionError`. */
+  /** The results of the peers that answer. Stops at the first `QuestionError`. */
   const askAll = async (
     question: SeriesQuestion,
     user: string | undefined,

@@ -1,4 +1,5 @@
-// Finds series in all parts of a store, and hands over their samples a few series at a time, so that a peer stays awake.
+// Finds series in all parts of the store, and yields their samples in small batches so that the event loop stays
+// responsive.
 
 import { createHash } from 'node:crypto';
 import { labelsKey, labelValue, METRIC_NAME, shownLabels } from '../../../promql/labels.ts';
@@ -17,11 +18,11 @@ import { labelsOfSeries, parseWork } from '../store/series-text.ts';
 import { joinSamples, rowsBetween } from './joined-samples.ts';
 import { readValues } from '../store/value-columns.ts';
 
-/** How many samples one question may read at a peer: some two seconds of work. */
+/** How many samples one query may read on a peer: about two seconds of work. */
 const SAMPLES_LIMIT = 20_000_000;
 /** How many are read without a pause. */
 const BATCH_SAMPLES = 50_000;
-/** The work to unpack one sample, to look at one series in one part, to read a list of series, and to open a part. */
+/** The work to decode one sample, to visit one series in one part, to read a list of series, and to open a part. */
 const [SAMPLE_WORK, VISIT_WORK, LIST_WORK, PART_WORK] = [4, 50, 300, 10_000];
 /** The memory of a `Piece` without its text. */
 const PIECE_BYTES = 200;
@@ -29,10 +30,10 @@ const PIECE_BYTES = 200;
 const HEAP_FACTOR = 1.6;
 /** Labels are cached from one part to the next, up to this size. */
 const CACHE_LIMIT_BYTES = 12 * MIB;
-/** Two steps of an outline. */
+/** Two downsampling steps. */
 const OUTLINE_LOOKBACK_MS = 2 * OUTLINE_STEP_MS;
 
-/** What one part has of a series. */
+/** One series within one part. */
 interface Piece {
   readonly part: SeriesPart;
   readonly times: Float64Array;
@@ -48,21 +49,21 @@ export interface Wanted {
   readonly matchers: readonly Matcher[];
   readonly fromMs: number;
   readonly untilMs: number;
-  /** Decides what an outline answers. Default: the mean. */
+  /** Decides which aggregate is read from downsampled data. Default: the mean. */
   readonly apply?: LeafFunction;
 }
 
 const COUNTER = /_(total|count|sum|bucket)$/;
 const OF_GROWTH: readonly LeafFunction[] = ['rate', 'increase', 'irate', 'idelta', 'resets'];
 
-/** Counters grow, so the most of a step is their newest value. */
+/** Counters only grow, so the maximum of a step is their newest value. */
 function kindInOutline(name: string, apply: LeafFunction): ColumnKind {
   if (apply === 'min_over_time') return COLUMN.least;
   const isMost = apply === 'max_over_time' || OF_GROWTH.includes(apply) || COUNTER.test(name);
   return isMost ? COLUMN.most : COLUMN.mean;
 }
 
-/** Outlines are asked only for the time before the first part that has everything. */
+/** Downsampled files are used only for the time before the first raw part. */
 function partsFor(parts: readonly SeriesPart[], fromMs: number, untilMs: number) {
   const full = parts.filter(({ isOutline, fromMs: from }) => !isOutline && from !== Infinity);
   const fullFromMs = Math.min(Infinity, ...full.map((part) => part.fromMs));
@@ -77,7 +78,7 @@ function partsFor(parts: readonly SeriesPart[], fromMs: number, untilMs: number)
   };
 }
 
-/** The labels of a series if they fit. The same series is in many parts, so results are cached. */
+/** Returns the labels of a series if they match. The same series is in many parts, so results are cached. */
 function createLabelReader(
   matchers: readonly Matcher[],
   budget: QueryBudget,
@@ -108,8 +109,8 @@ function createLabelReader(
 }
 
 /**
- * Visits each series that fits, once for each part of this time that has it.
- * `visit` returns the bytes that it keeps besides the text of the series, or 0 if it keeps nothing.
+ * Visits each matching series, once for each part in the time range that has it. `visit` returns the bytes that it
+ * retains besides the text of the series, or 0 if it retains nothing.
  */
 export async function visitSeries(
   parts: readonly SeriesPart[],
@@ -166,7 +167,7 @@ export async function visitSeries(
   budget.holdOnly(keptBytes);
 }
 
-/** All series that fit and have a part of this time. `check` is called with their number as it grows. */
+/** All matching series with data in the time range. `check` is called with their number as it grows. */
 export async function findSeries(
   parts: readonly SeriesPart[],
   wanted: Wanted,
@@ -193,7 +194,7 @@ export async function findSeries(
 const samplesIn = ({ pieces }: FoundSeries): number =>
   pieces.reduce((sum, { times, series }) => sum + Math.max(0, times.length - series.firstRow), 0);
 
-/** In groups that are short work each. What follows each of them is done before the next is read. */
+/** Yields batches that are each short work. The caller processes one before the next is read. */
 export async function* storedSeries(
   found: readonly FoundSeries[],
   steps: number,

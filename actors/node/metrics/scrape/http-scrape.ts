@@ -1,4 +1,4 @@
-// Asks a pod for its metrics by HTTP: at its own address, without redirects, and with nothing that tells who we are.
+// Adapter: scrapes a pod over HTTP, at its own address, without following redirects and without credentials.
 
 import { request as httpRequest } from 'node:http';
 import type { IncomingMessage } from 'node:http';

@@ -1,4 +1,4 @@
-// PodMonitors and ServiceMonitors, as far as their definitions exist: which ports of a pod they want scraped. Pure.
+// Reads PodMonitors and ServiceMonitors, if their CRDs are installed, to find the ports of a pod to scrape. Pure.
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { LabelSelector } from 'kubernetes-types/meta/v1.d.ts';
@@ -38,7 +38,7 @@ const endpointSchema = z.object({
   params: z.record(z.string(), z.array(z.union([z.string(), z.number(), z.boolean()]))).default({}),
 });
 
-/** A definition may let anything pass, so nothing here is trusted. */
+/** A CRD may admit anything, so nothing here is trusted. */
 interface MonitorObject extends KubernetesObject {
   readonly spec?: {
     readonly jobLabel?: unknown;
@@ -63,7 +63,7 @@ interface Monitor {
 export interface Monitors {
   readonly ofPods: readonly Monitor[];
   readonly ofServices: readonly Monitor[];
-  /** Of monitors that are ignored. */
+  /** Why monitors are ignored. */
   readonly problems: readonly ScrapeProblem[];
 }
 

@@ -1,7 +1,7 @@
 // Reads numbers as most programs export them, several times as fast as `Number` reads any. Pure.
 
 const [ZERO, NINE, POINT, MINUS, PLUS, EXPONENT] = [48, 57, 46, 45, 43, 101];
-/** So many digits are always exact. */
+/** This many digits are always exact. */
 const DIGITS_LIMIT = 15;
 /** Powers of ten up to this one are exact, and so one step of arithmetic gives the nearest number. */
 const POWERS = Array.from({ length: 23 }, (_, power) => 10 ** power);

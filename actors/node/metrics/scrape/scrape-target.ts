@@ -1,4 +1,4 @@
-// What is scraped, and the port that does it.
+// The types of scrape targets, and the port that scrapes them.
 
 import type { Result } from '../../../../runtime/index.ts';
 import type { Labels } from '../../../promql/labels.ts';

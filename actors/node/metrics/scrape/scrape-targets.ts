@@ -1,4 +1,4 @@
-// Which pods of this node are scraped, and where: by their annotations, or because a monitor chooses them. Pure.
+// Scrape target discovery: selects pods of this node by their annotations or by a monitor. Pure.
 
 import type { Stored } from '../../../kinds/kinds.ts';
 import { lastingContainers } from '../../../kinds/pod/lasting-containers.ts';
@@ -15,7 +15,7 @@ const POD_TARGETS_LIMIT = 50;
 /** How many monitors, pairs of a monitor and a Service, and endpoints are tried for one pod. */
 const POD_STEPS_LIMIT = 2_000;
 
-/** Where the ports of a pod answer on this machine. */
+/** Where the ports of a pod are reachable on this machine. */
 export interface PodPlace {
   readonly address: string;
   /** The port at that address. Undefined where the pod shares it with others, and has not declared the port. */
@@ -65,7 +65,7 @@ function wantedPorts(
     if (!ports.has(key)) ports.set(key, one);
   };
   let steps = 0;
-  // What a monitor wants has more labels, so it counts if both want the same.
+  // A monitor's target has more labels, so it wins over an annotation for the same port.
   for (const one of monitoredPorts(pod, monitors, view)) {
     if (++steps > POD_STEPS_LIMIT) {
       report(`too many monitors and endpoints apply to it, the limit is ${POD_STEPS_LIMIT}`);

@@ -1,4 +1,4 @@
-// Reads what a target exports: Prometheus' text format and OpenMetrics. Pure.
+// Parses a scrape response in Prometheus' text format or OpenMetrics. Pure.
 //
 // A target says the same series in the same order each time. So each line is first compared with the one that is expected
 // there, and labels are read only once in the life of a series.
@@ -46,7 +46,7 @@ const WORDS: Readonly<Record<string, number>> = {
   '-infinity': -Infinity,
 };
 
-/** Undefined if there is none. What follows it, a time or an example, does not count. */
+/** The sample's value; undefined if there is none. A timestamp or exemplar after it is ignored. */
 function valueAt(text: string, from: number, end: number): number | undefined {
   let at = from;
   while (isBlank(text.charCodeAt(at))) at++;
@@ -58,7 +58,7 @@ function valueAt(text: string, from: number, end: number): number | undefined {
   return Number.isNaN(value) ? WORDS[word.trim().toLowerCase()] : value;
 }
 
-/** Without the text that it was cut from, which would otherwise stay in memory with it. */
+/** Copies a substring, which would otherwise keep the whole response in memory. */
 const apart = (text: string): string => Buffer.from(text, 'utf8').toString('utf8');
 
 export interface Exported extends Reading {
@@ -138,7 +138,8 @@ export function* readExported(
         : !added.has(said) && readSeriesText(said) === undefined
           ? 'its name or labels are malformed'
           : undefined;
-    // In our own, such a text is one that a user chose, such as an image. It must not cost all others.
+    // In this peer's own metrics, such a text comes from a user, for example an image name. It must not fail the other
+    // series.
     if (problem !== undefined && table.isOwn) continue;
     if (problem !== undefined) return wrong(from, end, problem);
     added.set(apart(said), value);
@@ -155,7 +156,7 @@ const HELP_LIMIT = 1_024;
 /** Further comments are ignored. */
 const COMMENTS_LIMIT = 15_000;
 
-/** What the comments say of each metric. */
+/** Parses the HELP and TYPE comments of each metric. */
 export function readDescriptions(text: string): readonly MetricDescription[] {
   const known = new Map<string, MetricDescription>();
   let comments = 0;

@@ -1,4 +1,4 @@
-// The difference of two numbers that have few digits after the point, as a whole number. Pure.
+// Encodes the difference of two numbers with few decimal places as a zigzag integer. Pure.
 //
 //   12.34 -> 12.30    with two digits it is -4, which is written as 7: 2n for those above 0, 2n - 1 for those below
 

@@ -1,4 +1,4 @@
-// The outline of series that this peer measures itself: mean, least and most of each ten minutes, kept for a year.
+// Downsampling of this peer's own series: the mean, minimum and maximum of each ten minutes, retained for a year.
 
 import { NO_VALUE } from '../../../promql/leaf.ts';
 import { labelsKey } from '../../../promql/labels.ts';
@@ -17,7 +17,7 @@ interface Outlined {
   readonly table: number;
   readonly text: string;
   readonly firstRow: number;
-  /** Of the mean; least and most follow it. */
+  /** The column of the mean; minimum and maximum follow it. */
   readonly column: number;
 }
 
@@ -44,7 +44,7 @@ export function summaryOf(values: Float64Array): Summary {
     if (value < least) least = value;
     if (value > most) most = value;
   }
-  // A mean has many digits that say nothing and would take room.
+  // The mean is rounded, since its extra digits are meaningless and would take space.
   return count === 0 ? [NO_VALUE, NO_VALUE, NO_VALUE] : [Math.fround(sum / count), least, most];
 }
 

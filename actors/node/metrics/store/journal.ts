@@ -1,4 +1,5 @@
-// The journal: every row of the head as it is added, so that a crash loses nothing that was read before it. Pure.
+// The journal, a write-ahead log of the head: records every row as it is added, so that a crash loses no earlier
+// sample. Pure.
 //
 //   <length> <checksum> [when, new tables, new series, which values changed, their values]   one record for each row
 //
@@ -17,7 +18,7 @@ const VALUES_LIMIT = 4 * 1024 * 1024;
 /** Larger records are encoded with pauses. */
 const [SLICE_SERIES, SLICE_BYTES] = [5_000, 1024 * 1024];
 
-/** How much of a head its journal knows. */
+/** How much of a head is in its journal. */
 export interface Told {
   readonly tables: number;
   readonly series: number;

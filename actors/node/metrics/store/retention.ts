@@ -1,14 +1,14 @@
-// Which files of series there are, what they are called, and which ones go. Pure.
+// Metrics retention: names the series files, and decides which to delete or downsample. Pure.
 //
 // Their age is the time that newer files cover, and not what a clock says: a clock that jumps must not delete anything.
 
-/** Series as they were read, or their outline: mean, least and most of each ten minutes. */
+/** Raw series, or downsampled ones (`outline`): the mean, minimum and maximum of each ten minutes. */
 export type FileKind = 'series' | 'outline';
 
 export interface KeptFile {
   readonly name: string;
   readonly kind: FileKind;
-  /** Counts up. An outline has the number of the last file that it is made of. */
+  /** Increasing. A downsampled file has the number of the last file that it was made from. */
   readonly number: number;
   readonly fromMs: number;
   readonly untilMs: number;
@@ -16,7 +16,7 @@ export interface KeptFile {
 }
 
 const DAY_MS = 24 * 3_600_000;
-/** How much time files cover until the oldest one goes. */
+/** Retention: how much time the files may cover before the oldest is deleted. */
 const KEPT_MS: Readonly<Record<FileKind, number>> = { series: 15 * DAY_MS, outline: 396 * DAY_MS };
 /** No file covers more, whatever the clock said while it was written. */
 const COVERED_LIMIT_MS: Readonly<Record<FileKind, number>> = {
@@ -50,10 +50,13 @@ const bytesOf = (files: readonly KeptFile[]): number =>
 const newestFirst = (files: readonly KeptFile[], kind: FileKind): readonly KeptFile[] =>
   files.filter((file) => file.kind === kind).sort((a, b) => b.number - a.number);
 
-/** The share of the budget that outlines may have. With all of it, the old ones would leave no room for what is new. */
+/**
+ * The share of the budget for downsampled files. If they could use all of it, old ones would leave no space for new
+ * data.
+ */
 const OUTLINE_SHARE = 0.5;
 
-/** The files that are too old, or too much for the budget. Outlines, which are small, go after all others. */
+/** The files that are too old or over the budget. Downsampled files, which are small, are deleted last. */
 export function filesToDelete(
   files: readonly KeptFile[],
   budgetBytes: number,
@@ -74,7 +77,7 @@ export function filesToDelete(
   return gone;
 }
 
-/** The oldest files that have so many bytes together, for a disk that is full. */
+/** The oldest files that add up to `bytes`, to free space on a full disk. */
 export function oldestFiles(files: readonly KeptFile[], bytes: number): readonly KeptFile[] {
   const oldest: KeptFile[] = [];
   let freed = 0;
@@ -86,10 +89,10 @@ export function oldestFiles(files: readonly KeptFile[], bytes: number): readonly
   return oldest;
 }
 
-/** Files without an outline take so much of what outlines leave that the oldest go soon. */
+/** When files that are not downsampled yet use this share of the remaining budget, the oldest will soon be deleted. */
 const FULL = 0.8;
 
-/** The files of about a day that have no outline yet; none until there are enough, or some would go without one. */
+/** About a day of files that are not downsampled yet. Empty until there are enough, or some are about to be deleted. */
 export function filesToOutline(
   files: readonly KeptFile[],
   budgetBytes: number,

@@ -1,4 +1,4 @@
-// The format of a file of series that is written once. Pure: bytes in, bytes out.
+// The format of an immutable (sealed) file of series. Pure: bytes in, bytes out.
 //
 //   columns, by name of the metric    as `value-columns.ts` packs them
 //   for each name its series          [table, text, first row, begin, length, what the values are]
@@ -17,10 +17,10 @@ export const END_BYTES = 16;
 /** As many as one peer can have, with four values each. */
 const VALUES_LIMIT = 4 * 1024 * 1024;
 
-/** A metric with more series has several lists, because each is packed and unpacked without a pause. */
+/** A metric with more series has several lists, because each is encoded and decoded without a pause. */
 const LIST_LIMIT = 2_000;
 
-/** What the values of a column are: as they were read, or in outline. */
+/** What a column holds: raw samples, or one aggregate of downsampled ones. */
 export const COLUMN = { read: 0, mean: 1, least: 2, most: 3 } as const;
 export type ColumnKind = (typeof COLUMN)[keyof typeof COLUMN];
 
@@ -30,7 +30,7 @@ export interface SealedTable {
 }
 
 export interface SealedColumn {
-  /** Its place in the list of tables. */
+  /** Its index in the list of tables. */
   readonly table: number;
   readonly text: string;
   readonly firstRow: number;
@@ -38,7 +38,7 @@ export interface SealedColumn {
   readonly bytes: () => Uint8Array;
 }
 
-/** Both are read only where their checksum is right, so they are as this program wrote them. */
+/** Both types are trusted, since they are parsed only after their checksum has been verified. */
 interface WrittenIndex {
   readonly times: Uint8Array;
   readonly tables: readonly (readonly [Labels, boolean])[];
@@ -71,7 +71,7 @@ const sumOf = (bytes: Uint8Array): number => crc32c(bytes) >>> 0;
 const asBytes = ({ buffer, byteOffset, byteLength }: Float64Array): Uint8Array =>
   new Uint8Array(buffer, byteOffset, byteLength);
 
-/** The parts of a file, one after the other. `columns` are asked for only when it is their turn. */
+/** Yields the parts of a file in order. `columns` are read lazily. */
 export function* sealedFile(
   times: Float64Array,
   tables: readonly SealedTable[],
@@ -114,7 +114,7 @@ export function* sealedFile(
 const damaged = (why: string): SkeinError =>
   new SkeinError('corrupt', `this file of metrics is damaged: ${why}`);
 
-/** How many bytes before the end the index has. Throws `corrupt` for a file that was cut off. */
+/** The length and checksum of the index, from the file's trailer. Throws `corrupt` for a truncated file. */
 export function readEnd(bytes: Uint8Array): { readonly length: number; readonly sum: number } {
   const end = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   if (end.length !== END_BYTES || end.readUInt32LE(12) !== MARK) throw damaged('it is cut short');
@@ -131,7 +131,7 @@ function checked(bytes: Uint8Array, sum: number): unknown {
 export function readIndex(bytes: Uint8Array, sum: number): SealedIndex {
   const { times, tables, names } = checked(bytes, sum) as WrittenIndex;
   return {
-    // A copy, since numbers must begin at a multiple of eight.
+    // Copied, since a Float64Array must be aligned to eight bytes.
     times: new Float64Array(Uint8Array.from(times).buffer),
     tables: tables.map(([labels, isOwn]) => ({ labels, isOwn })),
     names: names.map(([name, at, length, ofList]) => ({ name, at, length, sum: ofList })),

@@ -1,4 +1,4 @@
-// Makes a file of a head. Pure.
+// Converts the in-memory head to a sealed file. Pure.
 
 import { COLUMN, sealedFile } from './sealed-file.ts';
 import type { SealedColumn } from './sealed-file.ts';

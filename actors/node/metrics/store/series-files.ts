@@ -1,4 +1,4 @@
-// The files of a store of series: journals, which are written all the time, and files that are written once.
+// The files of the metrics store: append-only journals, and immutable sealed files.
 //
 //   journal-00000007   the rows of a head, until its file is on the disk
 //   00000007_FROM_UNTIL.series
@@ -23,7 +23,7 @@ export interface SeriesFilesOptions {
 
 export interface SeriesFiles {
   readonly kept: () => readonly KeptFile[];
-  /** Writes a file as a whole or not at all, and deletes what is too much then. */
+  /** Writes a file atomically, then enforces retention. */
   readonly write: (
     file: { readonly kind: FileKind; readonly number: number; readonly times: Float64Array },
     parts: Iterable<Uint8Array>,
@@ -37,7 +37,7 @@ export interface SeriesFiles {
 
 const journalName = (number: number): string => `journal-${String(number).padStart(8, '0')}`;
 
-/** Also tells the numbers of the journals that are left, in order. */
+/** Also returns the numbers of the remaining journals, in order. */
 export async function openSeriesFiles(
   options: SeriesFilesOptions,
 ): Promise<{ readonly files: SeriesFiles; readonly journals: readonly number[] }> {

@@ -1,4 +1,4 @@
-// The newest samples of all series, in memory: a column for each series, a row for each turn in which all are read. Pure.
+// The head: the newest samples of all series, in memory, with a column per series and a row per scrape cycle. Pure.
 //
 //                     12:00:00   12:00:30   12:01:00
 //   up                    1          1          1
@@ -12,15 +12,15 @@ import { leadingName } from './series-text.ts';
 import { createValueColumns } from './value-columns.ts';
 import type { ValueColumns } from './value-columns.ts';
 
-/** What one target tells: its series, and the labels that we give to all of them. */
+/** The series of one target, and the target labels that are added to all of them. */
 export interface SeriesTable {
   readonly key: string;
   readonly labels: Labels;
-  /** This peer measures it itself: then labels in a series count more than those of the table. */
+  /** True for this peer's own measurements, where a series' labels override the table's (as with `honor_labels`). */
   readonly isOwn: boolean;
   /** The numbers of its series in the head. */
   readonly series: number[];
-  /** Where in `series` the series with this text is. */
+  /** The index in `series` of the series with this text. */
   readonly places: Map<string, number>;
   /** The `weightOf` all its series, including those that have ended, and of a long key. */
   weight: number;
@@ -31,16 +31,16 @@ export interface SeriesHead {
   readonly times: number[];
   readonly tables: SeriesTable[];
   readonly tableAt: Map<string, number>;
-  /** Each series as its target says it, such as `sent{to="a"}`. */
+  /** Each series as its target exports it, such as `sent{to="a"}`. */
   readonly texts: string[];
-  /** In all of them. */
+  /** The total length of `texts`. */
   letters: number;
   readonly tableOf: number[];
   readonly firstRows: number[];
   readonly columns: ValueColumns;
 }
 
-/** What a target said in one turn. */
+/** The result of one scrape of a target. */
 export interface Reading {
   readonly table: SeriesTable;
   /** A value for each series of the table in its order, then one for each that is new; `NO_VALUE` for none. */
@@ -100,12 +100,12 @@ export function addSeries(head: SeriesHead, table: SeriesTable, text: string): v
 export interface LaidOut {
   /** A value for each series of the head. */
   readonly row: Float64Array;
-  /** How many of this peer's own new series there was no room for. */
+  /** How many of this peer's own new series were dropped at the limit. */
   readonly refused: number;
 }
 
 /**
- * Makes a row of what all targets said, and adds the new series. This peer's own are added while the head has fewer than
+ * Builds a row from all scrapes, and adds the new series. This peer's own are added while the head has fewer than
  * `ownLimit` series. Those of pods are limited beforehand, by `series-quota.ts`.
  */
 export function layOut(head: SeriesHead, readings: readonly Reading[], ownLimit: number): LaidOut {

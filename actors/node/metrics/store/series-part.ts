@@ -1,4 +1,4 @@
-// A part of all samples: the open head, or one file. Questions look into each part that covers their time.
+// A part of the metrics store: the open head, or one file. A query reads each part that overlaps its time range.
 
 import type { Disk, DiskFile } from '../../../../consensus/index.ts';
 import type { KeptFile } from './retention.ts';
@@ -11,7 +11,7 @@ export interface PartSeries extends Omit<SealedSeries, 'table'> {
   readonly table: SealedTable;
 }
 
-/** Some series of a part, and when its rows were. */
+/** Some series of a part, and the times of its rows. */
 export interface SeriesList {
   readonly times: Float64Array;
   readonly series: readonly PartSeries[];
@@ -23,11 +23,11 @@ export interface SeriesPart {
   readonly isOutline: boolean;
   /** The series of these metrics, list by list: all of a file at once could take tens of megabytes. */
   readonly find: (isAsked: (name: string) => boolean) => AsyncGenerator<SeriesList>;
-  /** The packed values of these series, in their order. */
+  /** The compressed values of these series, in their order. */
   readonly load: (series: readonly PartSeries[]) => Promise<readonly Uint8Array[]>;
 }
 
-/** Columns that lie so close together are read at once. */
+/** Columns at most this far apart are read together. */
 const GAP_BYTES = 16 * 1024;
 const READ_LIMIT_BYTES = 4 * 1024 * 1024;
 
@@ -99,7 +99,7 @@ async function indexOf(handle: DiskFile, size: number): Promise<SealedIndex> {
   return readIndex(await handle.read(Math.max(0, size - END_BYTES - length), length), sum);
 }
 
-/** Neighbours are read together, since each reading costs more than the bytes between them. */
+/** Nearby columns are read together, since an extra read costs more than the bytes between them. */
 async function readColumns(
   handle: DiskFile,
   series: readonly PartSeries[],

@@ -1,4 +1,5 @@
-// The store of one peer's series: the newest in memory and in a journal, the others in files of two hours each.
+// One peer's time series database: the newest samples are in memory and in a journal, and older ones in files of two
+// hours each.
 //
 //   a row --> head, journal --> two hours, or much --> file --> a day of files --> outline
 //                                 `-> a new head             `-> too old or too much: deleted
@@ -25,11 +26,11 @@ import type { SeriesPart } from './series-part.ts';
 const HEAD_MS = 2 * 3_600_000;
 /** With many series, they stay for a shorter time. */
 const HEAD_LIMIT_BYTES = 16 * 1024 * 1024;
-/** A clock that was set back by less is waited for. */
+/** If the clock was set back by less than this, the store waits for it to catch up. */
 const BACK_MS = 60_000;
 /** This peer's own series are added until the head has so many, which is twice what pods may use. */
 const OWN_SERIES_LIMIT = 100_000;
-/** After so many rows, the journal surely lasts. */
+/** The journal is synced to disk after this many rows. */
 const SYNC_ROWS = 10;
 
 export interface SeriesStoreOptions {
@@ -55,9 +56,9 @@ export interface SeriesStore {
     readings: readonly Reading[],
     isCrowded?: boolean,
   ) => Promise<number>;
-  /** All that can be asked now. Oldest first, outlines before all others. */
+  /** All parts that can be queried now, oldest first, with downsampled parts before all others. */
   readonly parts: () => readonly SeriesPart[];
-  /** Why the disk does not take what is read; undefined while it does. */
+  /** Why samples cannot be written to the disk; undefined while they can. */
   readonly trouble: () => string | undefined;
   readonly close: () => Promise<void>;
 }
@@ -67,7 +68,7 @@ interface Journal {
   readonly file: DiskFile | undefined;
   readonly bytes: number;
   readonly told: Told;
-  /** A row is missing in it, and those after it would be read wrongly. Only a new head has a journal again. */
+  /** A row is missing from the journal, so later rows would be misread. Journalling resumes with the next head. */
   readonly isBroken: boolean;
 }
 
@@ -98,7 +99,7 @@ export async function openSeriesStore(options: SeriesStoreOptions): Promise<Seri
 
   const told = new Set<string>();
   const damaged = (file: KeptFile, why: Error): void => {
-    // It may just have made room for others.
+    // The file may just have been deleted by retention.
     if (told.has(file.name) || !files.kept().includes(file)) return;
     told.add(file.name);
     log.warn('a file of metrics cannot be read, and is left out', {
@@ -142,7 +143,7 @@ export async function openSeriesStore(options: SeriesStoreOptions): Promise<Seri
     await files.write({ kind: 'outline', number: last.number, times }, parts);
   };
 
-  /** Begins a new head. What does not get to the disk in time makes room for what is newer. */
+  /** Starts a new head. A head that does not reach the disk in time is dropped in favour of newer data. */
   const seal = async (): Promise<void> => {
     if (!(await sealWaiting()) && waiting !== undefined) {
       const { times } = waiting.head;

@@ -1,4 +1,4 @@
-// Reads a series as targets write it, such as `sent_total{to="a"}`, and gives it our labels. Pure.
+// Parses a series as targets write it, such as `sent_total{to="a"}`, and adds the target labels. Pure.
 
 import { labelsOf, METRIC_NAME, NAMESPACE_UID } from '../../../promql/labels.ts';
 import type { Labels } from '../../../promql/labels.ts';
@@ -8,8 +8,8 @@ export const SERIES_TEXT_LIMIT = 16_384;
 
 const plainName = /[a-zA-Z_:][\w:]*/y;
 /**
- * `to="a"`, `"to where"="a"`, or the name of the metric alone in quotes. Spaces fit in one way only: with two, a line of
- * spaces would keep the peer busy for seconds.
+ * `to="a"`, `"to where"="a"`, or the quoted metric name alone. Spaces can match in only one way, since backtracking
+ * over a line of spaces would keep the peer busy for seconds.
  */
 const pair =
   /\s*(?:([a-zA-Z_]\w*)|"([^"\\]*(?:\\.[^"\\]*)*)")\s*(?:=\s*"([^"\\]*(?:\\.[^"\\]*)*)"\s*)?(,|(?=\}))/y;
@@ -62,8 +62,8 @@ export const metricNameOf = (text: string): string =>
 const OURS = ['namespace', NAMESPACE_UID, 'pod', 'container', 'node'];
 
 /**
- * The labels of a series with those of its table. A target cannot overwrite these: what it says goes into `exported_...`,
- * as Prometheus does it.
+ * The labels of a series, merged with its table's. A target cannot overwrite those: its own values go into
+ * `exported_...`, as in Prometheus.
  */
 export function labelsOfSeries(text: string, given: Labels, isOwn: boolean): Labels {
   const pairs = readSeriesText(text) ?? [];

@@ -1,4 +1,5 @@
-// Packs columns of numbers that grow side by side: of each value only how it differs from the one before. Pure.
+// Gorilla-style compression for columns of samples that grow side by side: each value is stored as its difference from
+// the previous one. Pure.
 //
 //   the same as before                 0
 //   differs in the way of the last one 1 0 <difference>
@@ -17,10 +18,10 @@ const BLOCK_BITS = BLOCK_BYTES * 8;
 const SLAB_BITS = 10;
 const SLAB_BLOCKS = 1 << SLAB_BITS;
 const LEADING_LIMIT = 31;
-/** About what it costs to say how the next one differs. */
+/** The approximate cost of switching to another encoding. */
 const WAY_BITS = 11;
 
-/** How the last difference of a column was written. */
+/** The encoding of a column's last difference. */
 const [NO_WAY, BY_BITS, BY_DIGITS] = [0, 1, 2];
 
 export interface ValueColumns {
@@ -58,7 +59,7 @@ export function createValueColumns(): ValueColumns {
   let firsts = new Int32Array(64);
   let tails = new Int32Array(64);
   let ways = new Uint8Array(64);
-  /** Of bits the leading and trailing zeros, of digits the scale and the width. */
+  /** For the bit encoding, the leading and trailing zeros; for the decimal encoding, the scale and the width. */
   let befores = new Uint8Array(64);
   let afters = new Uint8Array(64);
 
@@ -128,7 +129,7 @@ export function createValueColumns(): ValueColumns {
     put(column, bottom, Math.min(width, 32));
   };
 
-  /** Whether the last way was one of digits, and fits again. */
+  /** Reuses the last decimal encoding if the value fits it, and returns whether it did. */
   const putDigitsAgain = (column: number, last: number, value: number): boolean => {
     if (ways[column] !== BY_DIGITS) return false;
     const difference = differenceIn(befores[column]!, last, value);

@@ -1,5 +1,5 @@
-// Tells all peers at once which pods here are not ready, until the log says the same. Such a hint only removes endpoints.
-// After a start, nobody leads connections here until it is known which pods run.
+// Gossips at once which local pods are not ready, until the EndpointSlices say the same. Such a hint only removes
+// endpoints. After a start, other peers route no connections here until this peer knows which pods run.
 
 import { UNREADY_LIMIT } from '../../../../mesh/index.ts';
 import type { Mesh } from '../../../../mesh/index.ts';
@@ -8,10 +8,10 @@ import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
 import { isPodServed } from '../../../objects/routing/service-slices.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 
-/** The most pods in the report. Beyond that, the oldest are dropped, and only the log reports them. */
+/** The most pods in the report. Beyond that the oldest are dropped, and only the store reports them. */
 const PAUSED_LIMIT = 1_024;
 
-/** A pod that is never heard of, as when it was deleted meanwhile, must not keep all others from their work. */
+/** A pod that never reports, for example because it was deleted meanwhile, must not block traffic to all others. */
 const START_LIMIT_MS = 10_000;
 
 export interface EndpointHealthOptions {
@@ -21,7 +21,7 @@ export interface EndpointHealthOptions {
   readonly mesh: Pick<Mesh, 'setFacts'>;
   /** Resolves when the view is up to date after a start. Before, it may lack pods. */
   readonly current: Promise<unknown>;
-  /** Resolves when the container engine has told which pods it has. Until then, all of them may be gone. */
+  /** Resolves when the container engine has listed its pods. Until then, all of them may be gone. */
   readonly engine: Promise<unknown>;
 }
 
@@ -35,9 +35,9 @@ export type EndpointHealthMessage =
   | { readonly type: 'slices-changed'; readonly uids: readonly string[] };
 
 interface EndpointHealthState extends EndpointHealthOptions {
-  /** This peer's pods that are not ready, the newest last, and whether they are still ready according to the log. */
+  /** This peer's pods that are not ready, newest last, and whether the store still shows each as ready. */
   readonly paused: Map<string, boolean>;
-  /** The pods that were heard of since the start; undefined once others know which run. */
+  /** The pods that have reported since the start; undefined once the start has been announced. */
   heard: Set<string> | undefined;
   isViewCurrent: boolean;
   readonly stop: () => void;
@@ -109,7 +109,7 @@ const podsOf = (slice: ObjectChange['object']): readonly string[] =>
     ({ targetRef }) => targetRef?.uid ?? [],
   );
 
-/** Once all pods here that are behind a Service were heard of. What is told of the last one is told first. */
+/** Announces the start once all local pods behind a Service have reported. The last pod's state is published first. */
 function tellStarted(
   { heard, isViewCurrent, view, node }: EndpointHealthState,
   ctx: Context<EndpointHealthMessage>,

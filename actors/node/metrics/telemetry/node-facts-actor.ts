@@ -1,4 +1,4 @@
-// Publishes this peer's Node as facts in the mesh: all peers hear of a changed label, taint or cordon at once.
+// Gossips this peer's Node as facts in the mesh, so that all peers learn of a changed label, taint or cordon at once.
 
 import type { Mesh } from '../../../../mesh/index.ts';
 import type { Actor } from '../../../../runtime/index.ts';

@@ -1,4 +1,4 @@
-// Keeps the price of this machine on its Node as a file of the machine says it, for prices that change by the hour.
+// Copies this machine's price from a file to its Node, for prices that change by the hour.
 
 import { unreachable } from '../../../../runtime/index.ts';
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';

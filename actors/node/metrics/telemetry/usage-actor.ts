@@ -1,4 +1,5 @@
-// Samples the resource use of this node and its pods, and answers those who ask. Nothing is sent unasked.
+// Samples the resource usage of this node and its pods, and serves it on request, as for `kubectl top`. Nothing is
+// pushed.
 //
 //   every 30 s --> sample          a request --> fresh? --- yes --> answered
 //                                                   \-- no --> sample --> answered
@@ -10,13 +11,13 @@ import { usageBetween } from './usage-report.ts';
 import type { UsageReport, UsageSample } from './usage-report.ts';
 
 const SAMPLE_MS = 30_000;
-/** The most age of an answer. A shorter measurement would mostly show random peaks. */
+/** The oldest sample that a response may use. A shorter window would mostly show random peaks. */
 export const FRESH_MS = 5_000;
-/** Who tells samples does so this often, give or take a little. Meanwhile none are taken here. */
+/** The metrics collector supplies samples about this often. While it does, this actor takes none. */
 const TOLD_MS = SAMPLE_MS + 10_000;
 /** The time until the second sample, since a single one shows no use. */
 const SECOND_MS = 1_000;
-/** The most waiting questions; further ones get no answer. */
+/** The most waiting requests; further ones get no response. */
 const WAITING_LIMIT = 1_000;
 
 interface UsageQuestion {
@@ -32,7 +33,7 @@ export const usageProtocol: Protocol<UsageQuestion> = {
 
 export type UsageMessage =
   | UsageQuestion
-  /** Somebody else on this peer has looked, and it need not be done twice. */
+  /** Another part of this peer has taken a sample, so this actor need not. */
   | { readonly type: 'told'; readonly sample: UsageSample }
   | { readonly type: 'sample' }
   | { readonly type: 'sampled'; readonly outcome: Result<UsageSample> };

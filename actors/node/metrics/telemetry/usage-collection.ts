@@ -1,4 +1,4 @@
-// Collects the resource use of nodes and pods from their peers when somebody asks, and caches it for a moment.
+// Collects the resource usage of nodes and pods from their peers on demand, and caches it briefly.
 
 import type { Mesh } from '../../../../mesh/index.ts';
 import { createSingleFlight, formatAddress } from '../../../../runtime/index.ts';
@@ -47,7 +47,7 @@ export function createUsageCollection({ system, mesh, clock }: CollectionParts):
     known.set(node, { untilMs: clock.monotonicMs() + FRESH_MS - report.ageMs, usage });
     return usage;
   };
-  /** Concurrent callers share one question. */
+  /** Concurrent callers share one request. */
   const usageOf = (node: string): Promise<NodeUsage | undefined> => {
     const kept = known.get(node);
     return kept === undefined ? asking(node, () => ask(node)) : Promise.resolve(kept.usage);

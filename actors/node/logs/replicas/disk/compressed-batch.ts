@@ -1,4 +1,4 @@
-// Packs a batch for its way to another peer, on another thread than that of the event loop.
+// Compresses and decompresses log replication batches, off the event loop's thread.
 
 import { promisify } from 'node:util';
 import { gunzip, gzip } from 'node:zlib';
@@ -6,7 +6,7 @@ import { pack, SkeinError, unpack } from '../../../../../runtime/index.ts';
 import { BATCH_BYTES, copyBatch } from '../replica-batch.ts';
 import type { CopyBatch } from '../replica-batch.ts';
 
-/** With what is told of pods. */
+/** Includes the pod records. */
 const UNPACKED_LIMIT_BYTES = 16 * BATCH_BYTES;
 
 export const zipBatch = (batch: CopyBatch): Promise<Uint8Array> =>

@@ -1,4 +1,5 @@
-// Adapter: copies of other peers' logs, of each peer in a directory that is an archive like that of this machine.
+// Adapter: stores replicas of other peers' pod logs. Each peer has a directory laid out like this machine's own
+// archive.
 //
 //   new bytes --> growing --complete, or long enough--> inbox --> packed with all that waits
 
@@ -25,16 +26,16 @@ import { openGrowingFiles } from './growing-files.ts';
 import type { GrowingFiles } from './growing-files.ts';
 import { unzipBatch } from './compressed-batch.ts';
 
-/** What a peer may hand in at most of what it wrote before, as it lies in its archive. */
+/** The most backlog that a peer may send, measured by its size in that peer's archive. */
 const HAND_IN_LIMIT_BYTES = 256 * 1024 * 1024;
-/** The names of more are not told. */
+/** Further nodes are not advertised. */
 const NODES_LIMIT = 64;
 
 export interface DiskHeldCopiesOptions {
   readonly directory: string;
-  /** Of the whole archive: a third is for copies. */
+  /** The budget of the whole archive, a third of which is for replicas. */
   readonly budgetBytes: number;
-  /** Called when a file is complete and can be packed. */
+  /** Called when a file is complete and can be compressed. */
   readonly arrived: () => void;
   /** Searches an archive in another directory. */
   readonly searchIn: (directory: string, question: LogQuestion) => AsyncIterable<unknown>;
@@ -46,7 +47,7 @@ export function createDiskHeldCopies(options: DiskHeldCopiesOptions): HeldCopies
   const growing = new Map<string, GrowingFiles>();
   const growingBytes = (): number =>
     [...growing.values()].reduce((sum, files) => sum + files.bytes(), 0);
-  /** One batch of a peer after the other, also when it did not wait for the answer. */
+  /** Serialises each peer's batches, even if it did not wait for the reply. */
   const turns = new Map<string, Promise<unknown>>();
   const inTurn = <T>(peer: string, work: () => Promise<T>): Promise<T> => {
     const done = (turns.get(peer) ?? Promise.resolve()).then(work);
@@ -89,7 +90,7 @@ export function createDiskHeldCopies(options: DiskHeldCopiesOptions): HeldCopies
       });
       known.sort((a, b) => b.upToMs - a.upToMs);
       const newest = known.slice(0, NODES_LIMIT).map(({ peer, node }) => [peer, node] as const);
-      // The same text whoever wrote last: another one would be told to the whole cluster.
+      // Sorted, so that the value does not depend on who wrote last: every change is gossiped to the whole cluster.
       return Object.fromEntries(newest.sort(([a], [b]) => (a < b ? -1 : 1)));
     },
     begin: (peer, node, keptMs) =>
@@ -100,7 +101,7 @@ export function createDiskHeldCopies(options: DiskHeldCopiesOptions): HeldCopies
         }
         writeAbout(places, { node, ...(keptMs !== undefined && { keptMs }) });
         const { upToMs = 0 } = readAbout(places) ?? {};
-        // Files of machines that are gone need no room for more. They are deleted like all others.
+        // Files of machines that are gone will not grow any more. They are deleted like all others.
         for (const other of growing.keys()) {
           if (isSilent(copyPlaces(directory, other))) growing.delete(other);
         }
@@ -120,7 +121,7 @@ export function createDiskHeldCopies(options: DiskHeldCopiesOptions): HeldCopies
     writtenToMs: (peer) => {
       const places = copyPlaces(directory, peer);
       const about = readAbout(places);
-      // While there is more to send than can be sent, the newest lines come first.
+      // While the sender has a backlog, it sends the newest lines first.
       const growingMs = namesIn(places.growing).map(
         (name) => statSync(join(places.growing, name), { throwIfNoEntry: false })?.mtimeMs ?? 0,
       );

@@ -1,4 +1,4 @@
-// Adapter: the logs of this machine, as files of its containers and of the archive.
+// Adapter: reads this machine's pod logs for replication, from its containers' files and from the archive.
 
 import { fstatSync, statSync } from 'node:fs';
 import { open, readdir, stat } from 'node:fs/promises';
@@ -20,7 +20,7 @@ const isMissing = (error: unknown): boolean => (error as NodeJS.ErrnoException).
 
 export function createDiskOwnLogs(directory: string): OwnLogs {
   const places = archivePlaces(directory);
-  /** The file that was looked for last: it is read part by part. */
+  /** Caches the last file looked up, since it is read in several parts. */
   let sought: OwnFile | undefined;
 
   const archived = (place: string, name: string): OwnFile | undefined => {
@@ -41,7 +41,7 @@ export function createDiskOwnLogs(directory: string): OwnLogs {
   return {
     files: (live) => live.flatMap(filesOf),
     archivedSince: async (sinceMs, mostBytes) => {
-      // One may be in both places for a moment.
+      // A file may briefly be in both directories.
       const files = new Map((await allArchived()).map((file) => [fileName(file), file]));
       const newest = [...files.values()]
         .filter(({ endedMs = 0 }) => endedMs >= sinceMs)
@@ -54,7 +54,7 @@ export function createDiskOwnLogs(directory: string): OwnLogs {
       }
       return chosen;
     },
-    // It is also told of files that go.
+    // This is also called for files that leave the inbox.
     arrived: (name) =>
       statSync(join(places.inbox, name), { throwIfNoEntry: false }) && archived(places.inbox, name),
     read: async (file, offset, mostBytes) => {
@@ -63,7 +63,7 @@ export function createDiskOwnLogs(directory: string): OwnLogs {
       const known = sought !== undefined && fileName(sought) === name ? sought : file;
       const seen = known.path === undefined ? undefined : await readAt(known, offset, mostBytes);
       if (seen !== undefined) return seen;
-      // It was moved or packed since it was seen.
+      // The file was moved or compressed since it was listed.
       sought = (await allArchived()).find((one) => fileName(one) === name);
       return sought && readAt(sought, offset, mostBytes);
     },
@@ -84,7 +84,7 @@ function filesOf({ podUid, container, attempt, path: newest }: LiveLog): readonl
   });
 }
 
-/** Of a file that is moved meanwhile, nothing is read: the next look finds it again. */
+/** Reads nothing from a file that is moved meanwhile; the next poll finds it again. */
 async function readGrowing(
   { path, number, bytes = 0, endedMs }: OwnFile,
   offset: number,
@@ -104,7 +104,7 @@ async function readGrowing(
   }
 }
 
-/** Those that were moved aside have their number in the name. */
+/** Rotated files have their number in the name. */
 const isNumbered = (path: string, number: number, { fd }: FileHandle): boolean =>
   /\.\d+$/.test(path) ||
   (newestNumber(path) === number &&
@@ -116,7 +116,7 @@ async function bytesAt(file: FileHandle, offset: number, length: number): Promis
   return buffer.subarray(0, (await file.read(buffer, 0, length, offset)).bytesRead);
 }
 
-/** From a file in the archive. Undefined if it is no longer there. */
+/** Reads from a file in the archive. Undefined if it is no longer there. */
 async function readAt(
   { path, endedMs }: OwnFile,
   offset: number,
@@ -143,7 +143,7 @@ async function readAt(
   }
 }
 
-/** From the block that has the byte at `offset` of what was packed. */
+/** Reads from the block that contains the uncompressed `offset`. */
 function unpackedAt(
   file: number,
   size: number,

@@ -1,4 +1,4 @@
-// Files that another peer still writes, so far as they came. Long ones are given to the archive in pieces.
+// Replicas of log files that another peer is still writing. Long files are moved to the archive in segments.
 //
 //   LOG.NUMBER.BEGIN.AFTER      BEGIN: where its bytes begin in the file of the other peer
 //                               AFTER: when the piece before it ended, since no two may have the same name in the archive
@@ -11,7 +11,7 @@ import { arrivedName, fileName, growingName, readGrowingName } from '../../segme
 import type { NumberedFile } from '../../segment-name.ts';
 import type { CopyPart } from '../replica-batch.ts';
 
-/** Pieces are packed, which these files are not. */
+/** The segment size. Segments get compressed, while growing files do not. */
 const PIECE_BYTES = 2 * 1024 * 1024;
 const NEWLINE = 0x0a;
 
@@ -22,13 +22,13 @@ interface Tail {
 }
 
 export interface GrowingFiles {
-  /** How much there is of each file, with what was packed of it. */
+  /** How many bytes of each file have been received, including those already archived. */
   readonly sizes: () => Readonly<Record<string, number>>;
-  /** What they take here. */
+  /** The disk space that the files use. */
   readonly bytes: () => number;
   /**
-   * Adds what is not there yet; `atMs` is when it was read. Returns how much of the file is there then. After an error,
-   * the files must be opened again.
+   * Appends the bytes that are new; `atMs` is when they were read. Returns the file's received size. After an error,
+   * the files must be reopened.
    */
   readonly add: (part: CopyPart, atMs: number) => Promise<number>;
 }
@@ -52,10 +52,10 @@ export async function openGrowingFiles(
   ): Promise<Tail> => {
     const path = join(places.growing, growingName(file, tail));
     const size = (await stat(path).catch(() => undefined))?.size ?? 0;
-    // Of a machine that was silent for long, files may have been deleted.
+    // The files of a machine that sent nothing for a long time may have been deleted.
     if (size !== tail.bytes) throw new SkeinError('corrupt', `${fileName(file)} has changed`);
     await appendFile(path, bytes, { mode: 0o600 });
-    // By the clock of the lines in it.
+    // The mtime follows the sender's clock, like the lines in the file.
     await utimes(path, atMs / 1_000, atMs / 1_000);
     return { ...tail, bytes: tail.bytes + bytes.length };
   };
@@ -69,7 +69,7 @@ export async function openGrowingFiles(
   );
   for (const file of found.toSorted((a, b) => a.begin - b.begin)) {
     const before = tails.get(fileName(file));
-    // A crash came when this piece had begun and that one was not away yet.
+    // A crash happened after this segment was started and before the previous one was archived.
     if (before !== undefined) await complete(file, before, file.afterMs);
     const { begin, afterMs, bytes } = file;
     tails.set(fileName(file), { begin, afterMs, bytes });

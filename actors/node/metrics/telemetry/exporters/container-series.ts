@@ -1,4 +1,4 @@
-// What containers use, under the names of cAdvisor. Pure.
+// Container resource usage, under cAdvisor's metric names. Pure.
 
 import type { Stored } from '../../../../kinds/kinds.ts';
 import type { Labels, MetricFamily, Sample } from '../peer/metric-family.ts';

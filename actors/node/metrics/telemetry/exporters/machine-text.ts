@@ -1,4 +1,4 @@
-// Reads what Linux tells of a machine in /proc, and names it as Prometheus' node exporter does. Pure.
+// Parses machine metrics from /proc, under the names of Prometheus' node exporter. Pure.
 
 import type { MetricFamily, Sample } from '../peer/metric-family.ts';
 
@@ -19,7 +19,7 @@ const SECTOR_BYTES = 512;
 const DEVICES_LIMIT = 64;
 
 const MODES = ['user', 'nice', 'system', 'idle', 'iowait', 'irq', 'softirq', 'steal'];
-/** In the order of their columns, from the fourth on; the others are not told. */
+/** In column order, starting from the fourth; the other columns are not exported. */
 const DISK_COLUMNS: readonly (readonly [number, string, string, number])[] = [
   [3, 'reads_completed_total', 'Reads.', 1],
   [5, 'read_bytes_total', 'Bytes read.', SECTOR_BYTES],
@@ -46,9 +46,9 @@ const MEMORY = [
   'SwapTotal',
   'SwapFree',
 ];
-/** Disks as a whole, and not their parts, nor what only shows other files as disks. */
+/** Whole disks, without partitions and loop devices. */
 const DISK = /^(sd[a-z]+|vd[a-z]+|xvd[a-z]+|hd[a-z]+|nvme\d+n\d+|mmcblk\d+|drbd\d+|md\d+)$/;
-/** Ends of pods' interfaces, which come and go. */
+/** The host ends of pods' interfaces, which come and go. */
 const POD_INTERFACE = /^(veth|cali|lxc|tap)/;
 
 const family = (
@@ -76,11 +76,13 @@ export interface MountedDisk {
   readonly fstype: string;
 }
 
-/** Each disk once, and the root in any case. File systems of other machines are left out: who asks them may wait for ever. */
+/**
+ * Each disk once, and always the root. Network file systems are left out, since a `statfs` on them may hang forever.
+ */
 export function mountedDisks(mounts: string): readonly MountedDisk[] {
   const disks = new Map<string, MountedDisk>();
   for (const [device = '', mountpoint = '', fstype = ''] of wordsOf(mounts)) {
-    // Behind /dev/fuse is a program, which may not answer either.
+    // A FUSE file system may hang too.
     const isDisk = (device.startsWith('/dev/') && device !== '/dev/fuse') || mountpoint === '/';
     if (isDisk && !disks.has(device)) disks.set(device, { device, mountpoint, fstype });
   }
@@ -94,12 +96,12 @@ export interface UsedClaim {
   readonly path: string;
 }
 
-/** File systems of other machines, by their type. */
+/** The types of network file systems. */
 const DISTANT = /^(nfs|cifs|smb|ceph|9p|fuse|glusterfs|afs)/;
 
 /**
- * Those on disks of this machine, with the path where the disk is mounted. Who asks a server that is away may wait for
- * ever, and so may who looks into a directory of a disk that stands still. Its root is always in memory.
+ * The claims on local disks, each with its disk's mount point. A `statfs` may hang forever on an unreachable server,
+ * and so may a directory lookup on a stalled disk, but a mount's root is always in memory.
  */
 export function nearClaims(mounts: string, claims: readonly UsedClaim[]): readonly UsedClaim[] {
   const places = wordsOf(mounts).map(([, path = '', type = '']) => ({ path, type }));
@@ -122,7 +124,7 @@ const CLAIM_ROOM: readonly (readonly [string, string, (room: ClaimRoom) => numbe
   ['inodes_free', 'Files that can still be made.', ({ filesFree }) => filesFree],
 ];
 
-/** Named as a kubelet does it. */
+/** Under the kubelet's metric names. */
 export const claimSeries = (rooms: readonly ClaimRoom[]): readonly MetricFamily[] =>
   CLAIM_ROOM.map(([name, help, valueOf]) => ({
     name: `kubelet_volume_stats_${name}`,

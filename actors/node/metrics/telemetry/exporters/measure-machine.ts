@@ -1,4 +1,4 @@
-// Reads what this machine has done and what room it has: an adapter over /proc, which only Linux has.
+// Adapter: measures this machine's activity and free space through /proc, which only Linux has.
 
 import { readFile, statfs } from 'node:fs/promises';
 import { totalmem } from 'node:os';
@@ -17,7 +17,7 @@ const read = (name: string): Promise<string> => readFile(`/proc/${name}`, 'latin
 
 type Room = Omit<DiskRoom, keyof MountedDisk>;
 
-/** Undefined for what was just taken away, or what this user may not see. */
+/** Undefined for a path that was just removed, or that this user may not access. */
 async function roomAt(path: string): Promise<Room | undefined> {
   try {
     const { bsize, blocks, bfree, bavail, files, ffree } = await statfs(path);
@@ -44,7 +44,7 @@ async function withRoom<T>(
   });
 }
 
-/** What room the volumes of these claims have. */
+/** The capacity and free space of these claims' volumes. */
 export async function measureClaims(
   claims: readonly UsedClaim[],
 ): Promise<readonly MetricFamily[]> {

@@ -1,4 +1,4 @@
-// What the zone knows of this node, under the names of kube-state-metrics. Pure.
+// Metrics about this peer's Node object, under the names of kube-state-metrics. Pure.
 
 import type { Stored } from '../../../../kinds/kinds.ts';
 import type { MetricFamily } from '../peer/metric-family.ts';

@@ -1,4 +1,5 @@
-// All that a peer measures itself, as if exporters of these names ran here. So dashboards that were made for them work.
+// All metrics that a peer produces itself, presented as if the well-known exporters ran here, so that their dashboards
+// work.
 
 import type { Clock } from '../../../../../runtime/index.ts';
 import type { MachineState } from '../../../../objects/containers/machine-state.ts';
@@ -24,11 +25,11 @@ export interface OwnExportsParts {
   readonly measureMachine: () => Promise<readonly MetricFamily[]>;
   readonly measureClaims: (claims: readonly UsedClaim[]) => Promise<readonly MetricFamily[]>;
   readonly claimsInUse: () => readonly UsedClaim[];
-  /** Whether this peer tells what concerns no node. */
+  /** Whether this peer exports the metrics of objects that belong to no node. */
   readonly tellsZone: () => boolean;
   /** This peer's own metrics, as text. */
   readonly printPeer: () => string;
-  /** Told of what was measured, so that it need not be done twice. */
+  /** Receives each usage sample, so that it need not be measured twice. */
   readonly tellUsage: (sample: UsageSample) => void;
   readonly clock: Clock;
 }

@@ -1,4 +1,5 @@
-// What the zone knows of the pods of this node, under the names of kube-state-metrics. Each pod is told by its node alone. Pure.
+// Metrics about this node's Pod objects, under the names of kube-state-metrics. Only a pod's own node exports them.
+// Pure.
 
 import type { Container, ContainerStatus } from 'kubernetes-types/core/v1.d.ts';
 import type { Stored } from '../../../../kinds/kinds.ts';

@@ -1,11 +1,12 @@
-// What the zone knows of workloads, claims and autoscalers, under the names of kube-state-metrics. One peer tells it for all. Pure.
+// Metrics about workloads, claims and autoscalers, under the names of kube-state-metrics. One peer exports them for the
+// zone. Pure.
 
 import type { KindName, Stored } from '../../../../kinds/kinds.ts';
 import { quantityUnits } from '../../../../values/quantity.ts';
 import type { ObjectView } from '../../../../objects/objects.ts';
 import type { Labels, MetricFamily, Sample } from '../peer/metric-family.ts';
 
-/** Of each kind. Further ones are left out, because one peer has to keep them all. */
+/** Per kind. Further objects are left out, because one peer has to store all their series. */
 const OBJECTS_LIMIT = 2_000;
 
 type Told<K extends KindName> = readonly [
@@ -14,7 +15,7 @@ type Told<K extends KindName> = readonly [
   read: (object: Stored<K>) => number | undefined | readonly Sample[],
 ];
 
-/** The label that names the object, and what is told of it. */
+/** The label that names the object, and the metrics exported for it. */
 interface ToldKind<K extends KindName> {
   readonly kind: K;
   readonly label: string;

@@ -1,4 +1,4 @@
-// The metrics of a peer's replica, its mesh and its pods. Pure.
+// The metrics of a peer's Raft replica, its mesh and its pods. Pure.
 
 import type { StoreStatus } from '../../../../../consensus/index.ts';
 import type { Member } from '../../../../../mesh/index.ts';
@@ -9,7 +9,7 @@ import { single } from './metric-family.ts';
 const STANDINGS = ['alive', 'suspect', 'dead', 'left'] as const;
 const PHASES = ['Pending', 'Running', 'Succeeded', 'Failed', 'Unknown'] as const;
 
-/** One sample for each value, also with count 0, since a series that ends says nothing. */
+/** One sample per value, even with count 0, since a missing series carries no information. */
 function tally(
   label: string,
   words: readonly string[],
@@ -22,7 +22,7 @@ function tally(
 
 const flag = (isSo: boolean): number => (isSo ? 1 : 0);
 
-/** The metrics of this peer's replica. */
+/** The metrics of this peer's Raft replica. */
 export function replicaMetrics(self: string, status: StoreStatus): readonly MetricFamily[] {
   const { leader, voters, learners, staleMs } = status;
   const gauge = (name: string, help: string, value: number): MetricFamily =>
@@ -101,7 +101,7 @@ export const podMetrics = (
   },
 ];
 
-/** The counters of the API gateway. */
+/** The counters of the API server. */
 export interface RequestCounters {
   readonly watches: number;
   readonly seated: number;

@@ -1,4 +1,4 @@
-// The metrics of webhooks that judge and change objects, under Kubernetes' names.
+// The metrics of validating and mutating admission webhooks, under Kubernetes' names.
 
 import type { CallOutcome, WebhookCall } from '../../../../admission/webhooks/webhook-call.ts';
 import { createHistogram } from './histogram.ts';
@@ -7,7 +7,7 @@ import type { Labels, MetricFamily, Sample } from './metric-family.ts';
 
 /** In seconds. */
 const DURATION_BOUNDS = [0.005, 0.025, 0.1, 0.5, 1, 2.5, 10, 25];
-/** How many webhooks have metrics. Beyond that, the one that was not asked for longest loses its own. */
+/** How many webhooks have metrics. Beyond that, the least recently called one is evicted. */
 const WEBHOOKS_LIMIT = 500;
 
 /** The metrics of one webhook: each set of labels by its text. */
@@ -22,7 +22,7 @@ export interface WebhookMeter {
   readonly families: () => readonly MetricFamily[];
 }
 
-/** As labels; undefined for what was no refusal. */
+/** The labels of a rejection; undefined if the call was not one. */
 function rejectionOf(outcome: CallOutcome, isIgnored: boolean): Labels | undefined {
   switch (outcome.type) {
     case 'allowed':
@@ -45,7 +45,7 @@ function found<T>(known: Map<string, T>, labels: Labels, create: () => T): T {
 }
 
 export function createWebhookMeter(): WebhookMeter {
-  /** The one that was asked last is the last. */
+  /** In order of use, most recent last. */
   const rows = new Map<string, Row>();
   const all = <T>(of: (row: Row) => Iterable<T>): readonly T[] =>
     [...rows.values()].flatMap((row) => [...of(row)]);
