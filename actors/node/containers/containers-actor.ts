@@ -1,4 +1,5 @@
-// Runs the pods bound to this peer, one actor each: reports their status, and cleans up after deleted ones.
+// The core of the kubelet's job: runs the pods bound to this peer, one actor each, reports their status, and cleans up
+// after deleted ones.
 //
 //   pod bound to this node --> pod actor --> status written
 //   pod deleted: grace period --> containers ended --> last status written --> directory removed --> object removed
@@ -304,7 +305,7 @@ function adopt(
   resizePod(state, pod, driverOf(state, pod), ctx);
 }
 
-/** Why a new pod cannot run beside those on this node. Static pods always run. */
+/** Node admission: why a new pod cannot run beside those on this node. Static pods always run. */
 function refusalHere(state: ContainersState, pod: Stored<'Pod'>): Ending['failure'] {
   const { nodeName, objects, store, pods, found } = state;
   const uid = pod.metadata?.uid ?? '';

@@ -1,4 +1,4 @@
-// Gives back the room of pods that were deleted without their node, once nothing of them runs here.
+// Releases the node's allocation for pods that were deleted without its involvement, once nothing of them runs here.
 //
 // Controllers delete a pod at once if it gets no time to end, and leave its node's record as it is.
 
@@ -8,7 +8,10 @@ import { releasePods } from '../../objects/containers/pod-release.ts';
 import { retryMs } from './containers-state.ts';
 import type { ContainersState, Doing } from './containers-state.ts';
 
-/** One write at a time, for all such pods. It goes by the record, so it also finds what earlier runs have left there. */
+/**
+ * One write at a time, for all such pods. It works from the allocation record, so it also finds what earlier runs left
+ * there.
+ */
 export function freeRoom(state: ContainersState, ctx: Doing): void {
   const { store, objects, nodeName, pods, found } = state;
   if (state.isFreeing) return;

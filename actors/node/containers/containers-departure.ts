@@ -1,4 +1,4 @@
-// How pods leave a peer: ended and released, or removed because the zone no longer has them.
+// Pod cleanup: releases pods that have terminated, and removes orphans that are no longer in the store.
 
 import { ok } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
@@ -40,7 +40,7 @@ export function leave(state: ContainersState, uid: string, ctx: Doing): void {
   );
 }
 
-/** Devices, volumes and files are taken back last, because until then something may use them. */
+/** Devices, volumes and files are released last, because they may be in use until then. */
 async function releaseFiles(
   { devices, volumes, files }: ContainersState,
   uid: string,
@@ -87,14 +87,14 @@ export function caughtUp(state: ContainersState, outcome: Result<unknown>, ctx: 
   );
 }
 
-/** Their drivers may be pods themselves, which start after this peer. */
+/** The drivers of orphaned volumes and devices may themselves be pods, which start after this peer. */
 export function straysReleased(outcome: Result<unknown>, ctx: Doing): void {
   if (outcome.ok) return;
   ctx.log.debug('what is left of earlier pods stays for now', { why: outcome.error.message });
   ctx.after('strays', STRAYS_MS, { type: 'seek-orphans' });
 }
 
-/** Removes volumes and gives devices back that were for pods without a sandbox. Returns one of the failures. */
+/** Releases the volumes and devices of pods that have no sandbox. Returns one of the failures. */
 async function releaseStrays(state: ContainersState): Promise<Result<void>> {
   let outcome: Result<void> = ok(undefined);
   for (const kept of [state.devices, state.volumes]) {

@@ -1,4 +1,4 @@
-// Gives running pods other resources when their manifest changes: first room on the node, then the containers.
+// In-place pod resize: first reserves capacity on the node, then updates the containers.
 
 import type { Container } from 'kubernetes-types/core/v1.d.ts';
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
@@ -33,7 +33,7 @@ function say(state: ContainersState, uid: string, resize: Resize, ctx: Doing): v
   addNews(state, uid, { type: 'Warning', reason: `Resize${reason}`, message, container: '' }, ctx);
 }
 
-/** Looks at a pod that was changed, or that may find room now. */
+/** Reconciles a pod whose resources have changed, or for which capacity may now be free. */
 export function resizePod(
   state: ContainersState,
   pod: Stored<'Pod'>,
@@ -62,7 +62,9 @@ export function resizePod(
   );
 }
 
-/** Once the record has the room, the change of the pod that came with it lets the containers have it. */
+/**
+ * Once the allocation record has the capacity, the pod update written with it triggers the resize of the containers.
+ */
 export function resizePromised(
   state: ContainersState,
   uid: string,
@@ -75,7 +77,7 @@ export function resizePromised(
   ctx.after(`resize ${uid}`, outcome.ok ? 0 : RETRY_SOON_MS, { type: 'resize', uid });
 }
 
-/** Changes the running containers; those that need it start anew, with what the manifest says now. */
+/** Resizes the running containers. Those that need a restart are restarted with the current manifest. */
 function change(
   state: ContainersState,
   entry: PodEntry,
@@ -121,7 +123,7 @@ async function resizeContainer(
     ({ podUid, name }) => podUid === pod.metadata?.uid && name === container.name,
   )?.memoryBytes;
   if (limit !== undefined && used !== undefined && used > limit) {
-    // The kernel would kill it.
+    // The kernel would OOM-kill the container.
     const why = `attempting to set container memory limit (${limit}) below current usage (${used})`;
     return failed(new SkeinError('conflict', why));
   }
@@ -153,7 +155,7 @@ export function resized(
   ctx.after(`resize ${uid}`, 0, { type: 'resize', uid });
 }
 
-/** Pods that wait for room look again after another one has left the node. */
+/** Retries deferred resizes after another pod has left the node. */
 export function offerRoom({ pods }: ContainersState, ctx: Doing): void {
   for (const [uid, { resize }] of pods) {
     if (resize?.type === 'pending') ctx.after(`resize ${uid}`, 0, { type: 'resize', uid });

@@ -31,7 +31,7 @@ import type { StaticFile, UnreadFile } from './static/static-pod.ts';
 
 export type ContainersMessage =
   | PodReport
-  /** The machine is short of something, or the pod exceeds its limits. */
+  /** The node is under resource pressure, or the pod exceeds its limits. */
   | { readonly type: 'evict'; readonly victim: Victim }
   | { readonly type: 'opened'; readonly outcome: Result<ReadonlyMap<string, FoundPod>> }
   | { readonly type: 'open' }
@@ -63,13 +63,13 @@ export type ContainersMessage =
       readonly outcome: Result<readonly (StaticFile | UnreadFile)[]>;
     }
   | { readonly type: 'mirrored'; readonly outcome: Result<unknown> }
-  /** A pod that should have other resources looks again. */
+  /** Retries a pod's pending resize. */
   | { readonly type: 'resize'; readonly uid: string }
   | { readonly type: 'resize-promised'; readonly uid: string; readonly outcome: Result<unknown> }
   | {
       readonly type: 'resized';
       readonly uid: string;
-      /** The containers that must start anew. */
+      /** The containers that must restart. */
       readonly names: readonly string[];
       readonly outcome: Result<Given>;
     }
@@ -82,7 +82,7 @@ export interface ContainersArgs {
   /** The id of this peer. */
   readonly peer?: string;
   readonly hostIP: string;
-  /** HOST:PORT of this peer's API, for its pods; absent when they are not told. */
+  /** HOST:PORT of this peer's API, for its pods; absent if they do not get it. */
   readonly api?: string;
   /** The memory of the whole machine. */
   readonly memoryBytes: number;
@@ -92,7 +92,7 @@ export interface ContainersArgs {
   readonly prober: Prober;
   /** Absent when pods have no volumes. */
   readonly volumes?: PodVolumes;
-  /** Absent when no driver of devices can be here. */
+  /** Absent if this machine cannot have device (DRA) drivers. */
   readonly devices?: PodDevices;
   /** Absent when containers get no files besides their volumes. */
   readonly files?: PodFiles;
@@ -120,7 +120,7 @@ export interface PodEntry {
   isLeaving: boolean;
   given: Given;
   resize?: Resize;
-  /** Whether its node's record or its containers are being changed. */
+  /** Whether its node's allocation record or its containers are being changed. */
   isResizing?: boolean;
 }
 
@@ -132,7 +132,7 @@ export interface ContainersState extends ContainersArgs {
   /** Pods whose status may differ from the one in the store. */
   readonly dirty: Set<string>;
   isWriting: boolean;
-  /** Whether deleted pods are being taken out of the node's record. */
+  /** Whether deleted pods are being removed from the node's allocation record. */
   isFreeing: boolean;
   batchLimit: number;
   failures: number;
@@ -176,7 +176,7 @@ export function isHere(
   );
 }
 
-/** Whether it was asked to end, and none of it runs any more. */
+/** Whether the pod was asked to terminate, and none of it runs any more. */
 export const hasEnded = ({ life }: PodEntry): boolean =>
   life.ending?.isAsked === true && life.sandbox.type === 'stopped';
 
@@ -184,7 +184,7 @@ export function flushSoon(ctx: Doing): void {
   ctx.after('flush', FLUSH_MS, { type: 'flush' });
 }
 
-/** The wait after another failed write to the store in a row. */
+/** The back-off after consecutive failed writes to the store. */
 export function retryMs(state: ContainersState): number {
   state.failures++;
   return Math.min(RETRY_FIRST_MS * 2 ** Math.min(state.failures - 1, 10), RETRY_LIMIT_MS);

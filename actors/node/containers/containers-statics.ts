@@ -1,4 +1,4 @@
-// Runs static pods, whose manifests lie on this machine, and keeps their mirror pods in the API.
+// Runs static pods, whose manifests are files on this machine, and maintains their mirror pods in the API.
 //
 //   manifest file --> pod --> runs, with or without a quorum
 //                       `--> mirror pod: the same pod as an object, written once the store has a quorum, and again if deleted
@@ -144,8 +144,8 @@ function nextMirroring(state: ContainersState): ObjectTransaction | undefined {
   const wrong = objects.view.podsOnNode(nodeName).find((pod) => {
     const uid = pod.metadata?.uid ?? '';
     if (!isMirror(pod)) return false;
-    // Either somebody deleted the mirror pod, which does not end the static pod, or the file was removed and the pod
-    // has ended.
+    // Either a user deleted the mirror pod, which does not end the static pod, or the file was removed and the pod has
+    // ended.
     return statics.pods.has(uid) ? pod.metadata?.deletionTimestamp !== undefined : !pods.has(uid);
   });
   if (wrong !== undefined) return releaseTransaction({ pod: wrong, record });

@@ -1,4 +1,4 @@
-// Keeps records of this machine in a file.
+// Adapter: stores this machine's records of prepared devices or attached volumes in a file.
 
 import { mkdir, open, readFile, rename } from 'node:fs/promises';
 import { dirname } from 'node:path';
@@ -8,7 +8,7 @@ import type { MachineRecords } from './machine-records.ts';
 
 const VERSION = 1;
 
-/** What the log calls the records, by the name that their list has in the file. */
+/** The records' name in the peer log, by the name of their list in the file. */
 const KINDS = { claims: 'prepared devices', volumes: 'volumes that were brought' } as const;
 type ListName = keyof typeof KINDS;
 
@@ -36,7 +36,7 @@ export const createMachineRecordsFile = <T>(
     try {
       const content = contentOf(await readFile(path, 'utf8'), name);
       if (content === undefined) {
-        // Whatever is asked for again is done again without harm. The rest stays until the machine starts anew.
+        // Whatever is requested again is harmlessly redone. The rest stays in place until the machine reboots.
         const aside = `${path}.damaged`;
         await rename(path, aside);
         log.error(`the record of ${KINDS[name]} is damaged and starts anew`, { aside });

@@ -1,4 +1,4 @@
-// The port to a list of records that this machine keeps, so that a peer that starts again can undo what was done.
+// The port for a durable list of records on this machine, so that a restarted peer can undo what was done.
 
 import type { Result } from '../../../runtime/index.ts';
 

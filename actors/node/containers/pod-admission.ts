@@ -1,4 +1,4 @@
-// Decides whether a pod can run on the node that it is bound to. Pure.
+// Node admission, as in the kubelet: decides whether a pod can run on the node that it is bound to. Pure.
 //
 // If a scheduler bound the pod, its resources are reserved. If the manifest names the node itself, nobody has checked
 // them yet.
@@ -17,7 +17,10 @@ const REASONS: Readonly<Record<string, string>> = {
 
 export interface Newcomer {
   readonly pod: Stored<'Pod'>;
-  /** The pods that already use resources of the node. Rarely asked for: most pods are promised their room. */
+  /**
+   * The pods that already use resources of the node. Rarely needed, since a scheduler has reserved capacity for most
+   * pods.
+   */
   readonly others: () => readonly Stored<'Pod'>[];
   /** Undefined while the zone does not have the Node yet. */
   readonly node: Stored<'Node'> | undefined;

@@ -1,4 +1,4 @@
-// Runs many queries to an engine, a few at a time.
+// Runs many queries to a container engine with limited concurrency.
 
 import { ok } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';

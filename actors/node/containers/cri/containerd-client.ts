@@ -1,4 +1,4 @@
-// The client for containerd's own API, on the same socket as CRI: what images consist of, their names, and snapshots.
+// The client for containerd's native API, on the same socket as CRI: image content, image names and snapshots.
 
 import { Client, credentials, Metadata, status } from '@grpc/grpc-js';
 import type { ServiceError } from '@grpc/grpc-js';
@@ -8,9 +8,9 @@ import type { Result } from '../../../../runtime/index.ts';
 import { RECONNECT } from './cri-client.ts';
 
 const ANSWER_LIMIT_MS = 10_000;
-/** Blobs come in pieces of a megabyte at most. */
+/** Blobs arrive in chunks of at most a megabyte. */
 const MESSAGE_BYTES = 16 * 1024 * 1024;
-/** Where CRI has its images. */
+/** The containerd namespace of CRI's images. */
 const NAMESPACE = 'k8s.io';
 
 const text = (id: number) => ({ type: 'string', id });
@@ -18,7 +18,7 @@ const texts = (id: number) => ({ rule: 'repeated', ...text(id) });
 const labels = (id: number) => ({ keyType: 'string', ...text(id) }) as protobuf.IMapField;
 const number = (id: number) => ({ type: 'int64', id });
 
-/** The parts of containerd.services.*.v1 that are used here. */
+/** The subset of containerd.services.*.v1 that is used here. */
 const root = protobuf.Root.fromJSON({
   nested: {
     Empty: { fields: {} },

@@ -1,4 +1,4 @@
-// What containerd's images consist of, and their names.
+// Access to containerd's content store and image names.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
@@ -7,11 +7,11 @@ import type { EngineContent } from '../../../objects/images/engine-content.ts';
 import type { ContainerdClient, NamedImage } from './containerd-client.ts';
 import type { CriClient } from './cri-client.ts';
 
-/** By this, containerd's CRI part knows its images. */
+/** The label by which containerd's CRI plugin recognises its images. */
 const LABELS = { 'io.cri-containerd.image': 'managed' };
-/** What containerd calls the arrival of a blob begins with what it takes it for. */
+/** containerd's name for an ingest (a partial download) begins with the kind of blob. */
 const ARRIVALS = ['layer', 'config', 'manifest', 'index'];
-/** The CRI part hears of new names a moment later. */
+/** The CRI plugin learns of new names with a short delay. */
 const HEARD_LIMIT_MS = 5_000;
 const LOOK_AGAIN_MS = 10;
 

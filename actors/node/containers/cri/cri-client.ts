@@ -1,4 +1,4 @@
-// The client for CRI v1 over a container engine's unix socket. Every call has a time limit.
+// The client for CRI v1 over a container engine's unix socket. Every call has a timeout.
 
 import { Client, credentials, status } from '@grpc/grpc-js';
 import type { ServiceError } from '@grpc/grpc-js';
@@ -43,11 +43,11 @@ export interface EngineListening {
   readonly ended: (error: SkeinError) => void;
 }
 
-/** An engine answers simple queries within milliseconds, so a longer silence is an error. */
+/** An engine answers simple queries within milliseconds, so a longer wait is an error. */
 const ANSWER_LIMIT_MS = 10_000;
 /** The largest message that containerd sends. */
 const MESSAGE_BYTES = 16 * 1024 * 1024;
-/** An engine that was away is found within a second. The library would wait up to two minutes. */
+/** Reconnects within a second after the engine was down. The library's default back-off is up to two minutes. */
 export const RECONNECT = {
   'grpc.initial_reconnect_backoff_ms': 50,
   'grpc.max_reconnect_backoff_ms': 1_000,

@@ -42,7 +42,7 @@ export interface CriDriverOptions {
   readonly directory: string;
   /** The address of pods that share the machine's network. Default 127.0.0.1. */
   readonly nodeAddress?: string;
-  /** The time limit for simple queries to the engine. Default 10 s. */
+  /** The timeout for simple queries to the engine. Default 10 s. */
   readonly answerLimitMs?: number;
   /** Default 10 MiB. */
   readonly logFileBytes?: number;
@@ -95,7 +95,8 @@ export function createCriContainerDriver(options: CriDriverOptions): ContainerDr
     open: async () => {
       const seen = await table.refresh();
       if (!seen.ok) return seen;
-      // Nobody will stop a pod that the engine has forgotten. What fails now is tried at the next start.
+      // A pod that the engine has forgotten will never be stopped, so its image views are closed here. Failures are
+      // retried at the next start.
       for (const uid of await views.pods()) {
         if (table.sandboxes.of(uid).length === 0) await views.close(uid);
       }

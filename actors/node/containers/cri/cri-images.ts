@@ -15,8 +15,8 @@ import type { Image } from './messages.generated.ts';
 import { sandboxImageName } from './sandbox-image.ts';
 
 /**
- * A pull has no time limit: large images take long on slow networks, and an aborted pull starts again from the
- * beginning. If the registry does not answer, the engine gives up by itself.
+ * A pull has no timeout: large images take long on slow networks, and an aborted pull starts again from the beginning.
+ * If the registry does not answer, the engine gives up by itself.
  */
 const PULL_LIMIT_MS = Infinity;
 const REMOVE_LIMIT_MS = 60_000;
@@ -65,7 +65,7 @@ export function createCriImages(
       const imported = await importBuiltIn(image);
       return imported.ok ? find(image) : imported;
     },
-    // Pulls with different credentials are not shared, so that nobody gets an image that only another may pull.
+    // Pulls with different credentials are not shared, so that a pod cannot get an image that only another may pull.
     pull: (image, credentials) =>
       pulling(JSON.stringify([image, credentials]), () => pull(image, credentials)),
     content,

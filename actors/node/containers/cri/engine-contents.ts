@@ -1,4 +1,4 @@
-// Looks at all that a container engine holds, whichever peer made it: for the removal of Skein from a machine.
+// Inspects everything in a container engine, whichever peer created it, for uninstalling Skein from a machine.
 
 import { ok } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';

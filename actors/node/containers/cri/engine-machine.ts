@@ -1,4 +1,4 @@
-// The properties of this machine that matter for its containers: files to hide, the version of cgroups, and SELinux.
+// The properties of this machine that matter for its containers: masked paths, the cgroup version, and SELinux.
 
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -30,7 +30,7 @@ export const readEngineMachine = (): EngineMachine => ({
   hasSelinux: existsSync(SELINUX),
 });
 
-/** These counters reveal what other containers compute. Not every machine has them. */
+/** Thermal throttling counters are a side channel between containers. Not every machine has them. */
 function heatCounters(): readonly string[] {
   if (!existsSync(PROCESSORS)) return [];
   return readdirSync(PROCESSORS)

@@ -1,4 +1,4 @@
-// Gives the container engine of this machine a network of pods, if nobody else has configured one.
+// Writes the CNI configuration for this machine's container engine, unless it already has one from elsewhere.
 
 import { existsSync, readdirSync } from 'node:fs';
 import { mkdir, readlink, rename, rm, symlink, writeFile } from 'node:fs/promises';
@@ -12,11 +12,11 @@ import type { CriClient } from './cri-client.ts';
 
 /** Engines use the first configuration by name. */
 const OWN_FILE = '05-skein.conflist';
-/** What the configuration names, and what it takes to lead packets from machine to machine. */
+/** The CNI plugins that the configuration names, and the programs needed to route between machines. */
 const PLUGINS = ['ptp', 'host-local', 'loopback'];
 const PROGRAMS = { ip: 'iproute2', nft: 'nftables' } as const;
 const PROGRAM_PLACES = ['/usr/sbin', '/usr/bin', '/sbin', '/bin'];
-/** Where engines look that do not say where, such as CRI-O. */
+/** The default CNI directories, for engines that do not report theirs, such as CRI-O. */
 const USUAL_PLACE = { directory: '/etc/cni/net.d', programs: ['/opt/cni/bin'] };
 /** Where packages put the plugins. */
 const PACKAGE_DIRECTORIES = ['/opt/cni/bin', '/usr/lib/cni', '/usr/libexec/cni'];
@@ -31,15 +31,15 @@ interface NetworkPlace {
 }
 
 export interface EngineNetwork {
-  /** False when it has a configuration that somebody else wrote: it keeps that. */
+  /** False if the engine has a configuration that Skein did not write, which it then keeps. */
   readonly isFree: () => Promise<Result<boolean>>;
-  /** Whether pods get one now, whoever configured it. */
+  /** Whether pods get a network now, whoever configured it. */
   readonly isReady: () => Promise<boolean>;
   /** Resolves when the engine uses it. The same text again changes nothing. */
   readonly configure: (configuration: string) => Promise<Result<void>>;
   /** Makes sure that this directory of host-local has the addresses of all running pods. */
   readonly reserveAddresses: (directory: string) => Promise<Result<void>>;
-  /** The engine has none of ours afterwards, even if it does not answer now. */
+  /** Removes Skein's configuration, even if the engine does not answer now. */
   readonly remove: () => Promise<void>;
 }
 
@@ -83,7 +83,7 @@ export function createEngineNetwork(socket: string): EngineNetwork {
   };
 }
 
-/** What this machine lacks for a network of pods, as a sentence; undefined when it can have one. */
+/** What this machine lacks for a pod network, as a sentence; undefined if nothing is missing. */
 export async function networkLack(client: CriClient): Promise<string | undefined> {
   const place = await placeOf(client);
   if (!place.ok) return place.error.message;
@@ -105,7 +105,7 @@ export async function networkLack(client: CriClient): Promise<string | undefined
 const pluginAt = (places: readonly string[], name: string): string | undefined =>
   places.map((at) => join(at, name)).find((path) => existsSync(path));
 
-/** Packages put plugins where their distribution's engine looks, and others look elsewhere. */
+/** Packages install plugins where their distribution's engine expects them, and other engines expect them elsewhere. */
 async function linkPlugins([own, ...others]: readonly string[]): Promise<void> {
   for (const name of own === undefined ? [] : PLUGINS) {
     const usual = pluginAt(PACKAGE_DIRECTORIES, name);
@@ -134,7 +134,7 @@ async function placeOf(client: CriClient): Promise<Result<NetworkPlace>> {
   const answer = await client.call('Status', { verbose: true }, ANSWER_LIMIT_MS);
   if (!answer.ok) return answer;
   try {
-    // As containerd tells it.
+    // The field names in containerd's status.
     const { PluginConfDir: directory, PluginDirs: programs } = JSON.parse(
       answer.value.info['cniconfig'] ?? '{}',
     ) as { readonly PluginConfDir?: string; readonly PluginDirs?: readonly string[] };

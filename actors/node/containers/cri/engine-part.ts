@@ -1,4 +1,4 @@
-// The services that the parts of the `cri` driver share.
+// The dependencies that the modules of the `cri` driver share.
 
 import type { EngineMachine } from './container-request.ts';
 import type { CriClient } from './cri-client.ts';
@@ -17,7 +17,7 @@ export interface EnginePart {
   readonly owner: string;
   /** The directory of the logs, which the engine writes. */
   readonly logs: string;
-  /** What happens to the files of a log that is no longer needed. */
+  /** How to dispose of the files of a log that is no longer needed. */
   readonly letGo: (log: LogName) => LetGo;
   readonly groups: PodGroups;
   readonly views: ImageViews;

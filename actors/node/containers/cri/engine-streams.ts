@@ -1,4 +1,4 @@
-// Exec, attach and port-forward through the engine: it answers with a URL, at which it speaks SPDY like a kubelet.
+// Exec, attach and port-forward through the engine, which returns a URL at which it speaks SPDY like a kubelet.
 
 import { request as askHttp } from 'node:http';
 import { request as askHttps } from 'node:https';

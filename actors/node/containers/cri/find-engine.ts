@@ -12,7 +12,7 @@ const ANSWER_LIMIT_MS = 3_000;
 /** Other conditions are only advice, such as a warning about settings that the engine's next release will drop. */
 const REQUIRED = ['RuntimeReady', 'NetworkReady'];
 
-/** Docker's package of containerd comes that way. */
+/** Docker's containerd package ships with the CRI plugin disabled. */
 const CRI_DISABLED =
   'it does not serve CRI v1: remove "cri" from disabled_plugins in /etc/containerd/config.toml and restart containerd, which must be 1.6 or later';
 
@@ -57,7 +57,7 @@ async function examineEngine(socket: string): Promise<Result<FoundEngine>> {
     for (const type of REQUIRED) {
       const condition = conditions.find((one) => one.type === type);
       if (condition?.status === true) continue;
-      // An engine without a network for its pods is given one, as soon as this peer knows their range.
+      // An engine without a pod network gets one as soon as this peer knows its pod range.
       const lack = type === 'NetworkReady' ? await networkLack(client) : '';
       if (lack === undefined) continue;
       const remedy = lack === '' ? '' : `; ${lack}`;

@@ -1,4 +1,4 @@
-// Gives containers their image volumes: newer engines mount them by themselves, and an older containerd gets views.
+// Image volumes: newer engines mount them natively, and for an older containerd the peer mounts snapshot views.
 
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
@@ -12,15 +12,15 @@ interface Engine {
 }
 
 /**
- * The releases from which engines mount an image, and a part of one. They cannot be asked, and earlier ones ignore
- * what they do not know: a container would find nothing, or the whole image instead of its part.
+ * The first engine releases that can mount an image, and a subPath of one. Support cannot be queried, and earlier
+ * releases ignore unknown fields: a container would find nothing, or the whole image instead of the subPath.
  */
 const ABLE: Readonly<Record<string, { readonly whole: string; readonly part: string }>> = {
   containerd: { whole: '2.2', part: '2.2' },
   'cri-o': { whole: '1.31', part: '1.33' },
 };
 
-/** Who mounts the images of a container. Pure. Errors: unsupported. */
+/** Whether the engine or the peer mounts a container's image volumes. Pure. Errors: unsupported. */
 export function imageMounter(
   { runtimeName, runtimeVersion }: Engine,
   mounts: readonly ImageMount[],
@@ -42,7 +42,7 @@ function isFrom(version: string, first: string): boolean {
   return major === firstMajor ? minor >= firstMinor : major > firstMajor;
 }
 
-/** The container as this engine can make it: images that it would not mount are directories of the machine. */
+/** Adapts a container to this engine: image volumes that the engine cannot mount become host directory mounts. */
 export async function withImagesMounted(
   { call }: Pick<CriClient, 'call'>,
   views: Pick<ImageViews, 'open'>,

@@ -1,4 +1,4 @@
-// Shows containerd's images as directories that nobody can change, for pods that have them as volumes.
+// Mounts containerd's images as read-only directories, for pods with image volumes.
 //
 //   DIRECTORY/POD/IMAGE   is a mount of a view: a snapshot of containerd that lends the image's layers and copies nothing
 //
@@ -22,11 +22,11 @@ import type { CriClient } from './cri-client.ts';
 import { mountSnapshot } from './snapshot-mount.ts';
 import type { SnapshotMount } from './snapshot-mount.ts';
 
-/** Without it, containerd soon removes a snapshot that no container has. */
+/** Without this label, containerd soon garbage-collects a snapshot that no container uses. */
 const KEPT = { 'containerd.io/gc.root': 'skein' };
 
 export interface ImageViews {
-  /** Resolves with the place on this machine that has what the mount asks for. May be repeated. */
+  /** Resolves with the host path that has the content for the mount. Idempotent. */
   readonly open: (podUid: string, mount: ImageMount) => Promise<Result<string>>;
   /** Removes the views of a pod in which nothing runs. */
   readonly close: (podUid: string) => Promise<Result<void>>;
@@ -52,9 +52,9 @@ export function createImageViews(options: ImageViewOptions): ImageViews {
 
   const show = async (podUid: string, image: string): Promise<string> => {
     const name = image.replace(':', '-');
-    // First, for a directory whose snapshot has no name could never be closed.
+    // First, because a directory whose snapshot name is unknown could never be closed.
     const snapshot = await snapshotOf(podUid, name);
-    // Other users of the machine must not reach the programs of an image that run as root.
+    // Other users of the machine must not reach an image's setuid-root programs.
     await mkdir(join(directory, podUid, name), { recursive: true, mode: 0o700 });
     const root = await realpath(join(directory, podUid, name));
     if ((await mountsBelow(root)).includes(root)) return root;
@@ -94,11 +94,11 @@ export function createImageViews(options: ImageViewOptions): ImageViews {
   };
 }
 
-/** Nobody can change an image, so the path stays what it was found to be. */
+/** The image is immutable, so the path cannot change after it was checked. */
 async function partOf(root: string, subPath: string): Promise<string> {
   const found = await realpath(join(root, subPath)).catch(() => '');
   if (found === root || found.startsWith(`${root}/`)) return found;
-  // One answer for both, or it would tell which files the machine has.
+  // One error for both cases, so that it does not reveal which files the machine has.
   throw new SkeinError('invalid', `its subPath "${subPath}" is missing, or a link leads out of it`);
 }
 

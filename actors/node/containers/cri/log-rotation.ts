@@ -1,4 +1,4 @@
-// Rotates the logs that an engine writes: it appends forever unless it is told to begin a new file.
+// Rotates the logs that an engine writes, since the engine appends forever unless it is told to reopen the file.
 
 import { stat } from 'node:fs/promises';
 import type { Result } from '../../../../runtime/index.ts';
@@ -8,7 +8,7 @@ import type { LetGo } from '../../../objects/logs/rotated-files.ts';
 
 export interface LogLimits {
   readonly logFileBytes: number;
-  /** With the newest. */
+  /** Including the newest. */
   readonly logFiles: number;
   /** How often log sizes are checked. */
   readonly logLookMs: number;

@@ -28,13 +28,13 @@ const PROGRAM = 'dist/program/fence.js';
 const KILLING_MS = 10_000;
 const SIGKILL = 9;
 
-/** The ids in the names of the control groups of a pod's processes. */
+/** The ids in the names of the cgroups of a pod's processes. */
 export type PodIds = Pick<FencedPod, 'containerIds' | 'sandboxIds'>;
 
 export interface PodFences {
   /**
-   * Resolves once a running fence process knows the deadline. Rejects with `unsupported` when it could probably not
-   * kill the pod; `isHere` says whether the pod's control group is on this machine.
+   * Resolves once a running fence process knows the deadline. Rejects with `unsupported` if it could probably not kill
+   * the pod; `isHere` says whether the pod's cgroup is on this machine.
    */
   readonly set: (
     uid: string,

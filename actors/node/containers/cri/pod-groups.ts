@@ -1,4 +1,4 @@
-// Finds the control groups that an engine made for pods: by path, or through systemd as slices.
+// Finds the cgroups that an engine created for pods: by path (cgroupfs), or as systemd slices.
 
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
@@ -13,7 +13,7 @@ const SYSTEMD_LIMIT_MS = 10_000;
 /** As long as the creation of a pod may take. */
 const NAME_LIMIT_MS = 120_000;
 
-/** Groups are named by their path, as in PodConfig. */
+/** Cgroups are named by their path, as in `PodConfig`. */
 export interface PodGroups {
   /** The engine's name for the group. Waits for an engine that hangs, because a pod with a wrong name cannot start. */
   readonly name: (path: string | undefined) => Promise<Result<string | undefined>>;
@@ -22,8 +22,8 @@ export interface PodGroups {
   /** Whether the group exists on this machine; an engine elsewhere creates it there. */
   readonly isHere: (path: string | undefined) => Promise<boolean>;
   /**
-   * Whether the kernel has killed a process of the group for lack of memory since the last call. The pod's group is
-   * used, because the container's own may be deleted before the engine reads it, above all with systemd.
+   * Whether the kernel has OOM-killed a process of the cgroup since the last call. The pod's cgroup is used, because
+   * the container's own may be deleted before the engine reads it, especially with systemd.
    */
   readonly ranOutOfMemory: (path: string | undefined) => Promise<boolean>;
   /** Call this when the pod's containers are gone, because engines do not delete the given group. */

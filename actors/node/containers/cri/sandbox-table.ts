@@ -121,7 +121,7 @@ function heldOf(
   if (config === undefined) return undefined;
   const isReady = state === 'SANDBOX_READY';
   const given = [network?.ip ?? '', ...(network?.additionalIps ?? []).map(({ ip }) => ip)];
-  // Services only lead to IPv4, so this family comes first.
+  // Services route only to IPv4, so this family comes first.
   const [own = '', other] = [given.find(isIpv4), given.find(isIpv6)].filter(
     (ip) => ip !== undefined,
   );

@@ -5,7 +5,7 @@ import { dirname, relative } from 'node:path';
 import { promisify } from 'node:util';
 import { SkeinError } from '../../../../runtime/index.ts';
 
-/** The kernel takes one page of options, and cuts off the rest without a word. */
+/** The kernel takes one page of options, and silently truncates the rest. */
 const OPTIONS_BYTES = 4_000;
 const LAYERS = 'lowerdir=';
 
@@ -15,7 +15,10 @@ export interface SnapshotMount {
   readonly options: readonly string[];
 }
 
-/** The words for mount(8) but for the target, and the directory in which they are meant. Pure. Throws `unsupported`. */
+/**
+ * The arguments for mount(8) except the target, and the directory that their paths are relative to. Pure. Throws
+ * `unsupported`.
+ */
 export function mountWords(mounts: readonly SnapshotMount[]): {
   readonly words: readonly string[];
   readonly cwd: string;
@@ -28,7 +31,7 @@ export function mountWords(mounts: readonly SnapshotMount[]): {
   const { type, source, options } = mount;
   const isLayers = (option: string): boolean => option.startsWith(LAYERS);
   const layers = options.find(isLayers)?.slice(LAYERS.length).split(':');
-  // Layers are SNAPSHOTS/NUMBER/fs. From there their names are short, and hundreds fit.
+  // Layers are SNAPSHOTS/NUMBER/fs. Relative to SNAPSHOTS their paths are short, and hundreds fit.
   const cwd = dirname(dirname(layers?.[0] ?? '/'));
   const short = `${LAYERS}${layers?.map((layer) => relative(cwd, layer)).join(':')}`;
   const said = [...options.map((option) => (isLayers(option) ? short : option)), 'ro'].join();
@@ -44,7 +47,7 @@ export async function mountSnapshot(
   target: string,
 ): Promise<void> {
   const { words, cwd } = mountWords(mounts);
-  // The newer way to mount allows only 256 bytes for each option.
+  // The new mount API allows only 256 bytes per option.
   const env = { ...process.env, LIBMOUNT_FORCE_MOUNT2: 'always' };
   await promisify(execFile)('mount', [...words, target], { cwd, env });
 }

@@ -1,4 +1,4 @@
-// What this machine remembers of prepared claims, so that a restarted peer can give their devices back.
+// This machine's records of prepared ResourceClaims, so that a restarted peer can release their devices.
 
 /** What a driver prepared for one request, or for all requests if it names none. */
 export interface PreparedDevice {
@@ -12,7 +12,7 @@ export interface ClaimRecord {
   readonly uid: string;
   /** The drivers that were asked to prepare it. */
   readonly drivers: readonly string[];
-  /** DRIVER/POOL/DEVICE; none that the claim only looks after. */
+  /** DRIVER/POOL/DEVICE, without devices that the claim has only for admin access. */
   readonly devices: readonly string[];
   /** The pods here that use it. */
   readonly pods: readonly string[];

@@ -1,4 +1,4 @@
-// Keeps the devices of all pods on this node: which claims are prepared, and who uses them.
+// Dynamic resource allocation (DRA) on this node: tracks which ResourceClaims are prepared, and which pods use them.
 //
 //   prepare --> written down --> each driver prepares --> written down with the CDI names
 //   release --> no pod left? --> each driver takes back --> forgotten
@@ -36,7 +36,7 @@ export function createNodeDevices(options: NodeDevicesOptions): NodeDevices {
   const { objects, records, plugins, log } = options;
   let known: Map<string, ClaimRecord> | undefined;
   let turn: Promise<unknown> = Promise.resolve();
-  /** Claims can be shared, so all changes of the records follow each other. */
+  /** Claims can be shared, so all changes to the records are serialised. */
   const inTurn = <T>(act: (all: Map<string, ClaimRecord>) => Promise<Result<T>>) => {
     const done = turn.then(async (): Promise<Result<T>> => {
       if (known === undefined) {
@@ -73,7 +73,7 @@ export function createNodeDevices(options: NodeDevicesOptions): NodeDevices {
       const plugin = plugins.find(driver);
       if (plugin === undefined) return refused(awayText(driver));
       asked = { ...asked, drivers: [...new Set([...asked.drivers, driver])] };
-      // Written down first, so that whatever it does is also undone.
+      // Recorded first, so that whatever the driver does is undone later.
       const noted = await keep(all, asked);
       if (!noted.ok) return noted;
       const done = await plugin.prepare(record);
@@ -104,7 +104,7 @@ export function createNodeDevices(options: NodeDevicesOptions): NodeDevices {
     });
 
   const stopWatching = objects.watch(['Pod'], ({ object, previous }) => {
-    // The object of a pod that has ended may stay for long, and its devices are wanted elsewhere.
+    // The object of a terminated pod may remain for a long time, while its devices are needed elsewhere.
     const pod = object as Stored<'Pod'> | undefined;
     if (pod === undefined || podClaims(pod.spec).length === 0 || !isPodTerminal(pod)) return;
     if (pod.spec?.nodeName !== options.nodeName) return;
@@ -157,7 +157,7 @@ export function createNodeDevices(options: NodeDevicesOptions): NodeDevices {
 const awayText = (driver: string): string =>
   `the driver ${driver} is not registered on this node: start it, and the peer with --device-drivers`;
 
-/** A device without requests is for all of them; `request` also means its alternatives. */
+/** A device without requests is for all of them; a `request` also matches its subrequests. */
 const isMeant = (requests: readonly string[], request: string): boolean =>
   request === '' ||
   requests.length === 0 ||

@@ -1,5 +1,5 @@
-// Wraps a driver so that others hear of a pod's addresses before it has containers, and of its end. They may hold the
-// containers back.
+// Wraps a driver to announce a pod's addresses before it has containers, and its removal. Listeners can delay the
+// containers' start.
 
 import type { Result } from '../../../../runtime/index.ts';
 import { addressesOf } from './container-driver.ts';
@@ -8,7 +8,7 @@ import type { ContainerDriver, PodSandbox } from './container-driver.ts';
 /** Resolves once containers may start at these addresses, or with why they may not. */
 export type Announce = (uid: string, addresses: readonly string[]) => Promise<Result<void>>;
 
-/** `listed` hears each time that the engine has told which pods it has. */
+/** `listed` is called each time the engine has listed its pods. */
 export function createAnnouncingDriver(
   driver: ContainerDriver,
   announce: Announce,
@@ -16,7 +16,7 @@ export function createAnnouncingDriver(
   listed: () => void = () => undefined,
 ): ContainerDriver {
   const told = new Map<string, string>();
-  /** Those of the machine are not the pod's. */
+  /** The machine's addresses do not belong to the pod. */
   const ownAddresses = (pod: PodSandbox): readonly string[] =>
     pod.config.namespaces?.network === 'node' ? [] : addressesOf(pod);
   const tell = (pod: PodSandbox): Promise<Result<void>> => {
@@ -37,7 +37,7 @@ export function createAnnouncingDriver(
       },
       pods: async () => {
         const found = await engine.pods();
-        // Those of an earlier run of this peer have containers already.
+        // Pods from an earlier run of this peer already have containers.
         for (const pod of found.ok ? found.value : []) {
           const isNew = told.get(pod.config.uid) !== ownAddresses(pod).join();
           if (pod.state === 'ready' && isNew) void tell(pod);
@@ -48,7 +48,7 @@ export function createAnnouncingDriver(
       removePod: async (uid) => {
         const removed = await engine.removePod(uid);
         if (!removed.ok) return removed;
-        // Not before, since it may be listed until then, and would be told of once more.
+        // Not earlier, since the pod may still be listed until then, and would be announced again.
         told.delete(uid);
         ended(uid);
         return removed;

@@ -26,7 +26,7 @@ export interface ImageMount {
   readonly containerPath: string;
 }
 
-/** Limits and weights in the units of control groups. */
+/** Limits and weights in cgroup units. */
 export interface ContainerResources {
   /** 1,024 for each core; at least 2. */
   readonly cpuShares?: number;

@@ -114,7 +114,7 @@ export interface DriverCapabilities {
 }
 
 /**
- * The port to a driver. Every call may be repeated: a second runPod, start, stop or remove gives the same answer and
+ * The port to a driver. Every call is idempotent: a second runPod, start, stop or remove gives the same result and
  * starts nothing twice. Errors are `not-found`, `invalid`, `unavailable`. If a pod's sandbox is not ready, `runPod`
  * creates another one, once nothing runs in the earlier ones.
  */
@@ -140,10 +140,7 @@ export interface ContainerDriver {
   readonly startContainer: (id: string) => Promise<Result<void>>;
   /** Sends SIGTERM to all of its processes, and SIGKILL after the grace period. Resolves once it has exited. */
   readonly stopContainer: (id: string, graceMs: number) => Promise<Result<void>>;
-  /**
-   * Gives a running instance other resources, and its pod another CPU weight. Where nothing enforces limits, this does
-   * nothing.
-   */
+  /** Changes a running instance's resources, and its pod's CPU weight. Does nothing if limits are not enforced. */
   readonly resizeContainer: (
     id: string,
     resources: ContainerResources,

@@ -62,9 +62,9 @@ export interface PodConfig {
   readonly dns?: DnsConfig;
   readonly hostPorts?: readonly HostPort[];
   readonly sysctls?: Readonly<Record<string, string>>;
-  /** The control group that contains the whole pod. */
+  /** The cgroup that contains the whole pod. */
   readonly cgroupParent?: string;
-  /** The CPU weight of that group: 1,024 for each core that the pod requests; at least 2. */
+  /** The CPU weight of that cgroup: 1,024 for each core that the pod requests; at least 2. */
   readonly cpuShares?: number;
   readonly security?: PodSecurity;
   /** The machine's user ids for a pod with a user namespace: the first one and their number. The driver chooses them. */

@@ -1,4 +1,4 @@
-// Runs a command in a container with a time limit, by the engine's own call or by a session that can be killed.
+// Runs a command in a container with a timeout, by the engine's own call or by a session that can be killed.
 
 import { abortWithin, failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';

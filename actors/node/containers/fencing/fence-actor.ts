@@ -1,4 +1,4 @@
-// Keeps the lease of this node's single writers, and tells the engine the deadline at which they must be dead.
+// Fencing: holds the lease of this node's single writers, and gives the engine the deadline at which they must be dead.
 //
 //   no writer needs it --one is bound--> asking --granted--> holding --renewed every second--> holding
 //                                          ^                    | no quorum for too long: the engine stops the pods
@@ -225,7 +225,7 @@ function isLocalWriter(args: FenceArgs, uid: string): boolean {
   return pod !== undefined && needsNoLease(args, pod);
 }
 
-/** Goes on with the starts for which the zone has confirmed enough. */
+/** Proceeds with the starts for which the zone has confirmed enough. */
 function admitStarts(state: FenceState, ctx: Doing): FenceState {
   const { args, held, hasCaughtUp, isRetired } = state;
   const waiting = state.waiting.filter(({ uid, settle }) => {

@@ -1,4 +1,4 @@
-// Creates, configures, reads and removes Linux control groups, v1 (a tree per controller) and v2 (unified).
+// Creates, configures, reads and removes Linux cgroups, v1 (a tree per controller) and v2 (unified).
 
 import {
   accessSync,
@@ -38,7 +38,7 @@ export function makeGroup(path: string, resources: ContainerResources): void {
   for (const tree of trees()) mkdirSync(join(tree, path), { recursive: true });
   if (isUnified()) passControllersDown(dirname(path));
   const { memoryLimitBytes } = resources;
-  // In v1, memory alone may never have more than memory and swap together, so a limit that grows needs this first.
+  // In v1 the memory limit may never exceed the memory+swap limit, so that must be raised first.
   if (memoryLimitBytes !== undefined && !isUnified()) limitSwap(path, memoryLimitBytes);
   for (const [file, value] of isUnified() ? unifiedLimits(resources) : oldLimits(resources)) {
     const [name = ''] = file.split('.');
@@ -53,7 +53,7 @@ export function claimGroup(path: string): void {
   for (const tree of trees()) accessSync(join(tree, path), constants.W_OK);
 }
 
-/** Without this limit, memory beyond the other one would be swapped. Not every kernel supports it. */
+/** Without this limit, memory beyond the memory limit would be swapped. Not every kernel supports it. */
 function limitSwap(path: string, memoryLimitBytes: number): void {
   const [file, swap] = isUnified()
     ? ['memory.swap.max', 0]
@@ -146,7 +146,7 @@ function ownGroupIn(tree: string): string {
 
 export const hasGroup = (path: string): boolean => existsSync(join(memoryTree(), path));
 
-/** How many processes of the group the kernel has killed for lack of memory. */
+/** How many processes of the cgroup the kernel has OOM-killed. */
 export function memoryKills(path: string): number {
   const file = isUnified() ? 'memory.events' : 'memory.oom_control';
   return numberIn(join(memoryTree(), path, file), /^oom_kill (\d+)$/m);

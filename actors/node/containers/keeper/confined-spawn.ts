@@ -1,4 +1,4 @@
-// Starts the first process of a container in its control group, with its OOM score and as its user.
+// Starts the first process of a container in its cgroup, with its OOM score and as its user.
 
 import { spawn } from 'node:child_process';
 import type { ChildProcess, SpawnOptions } from 'node:child_process';

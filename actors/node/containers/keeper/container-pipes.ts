@@ -41,13 +41,13 @@ export function withNewPipes<T>(
   const opened: number[] = [];
   const open = (name: string, flags: number): number => {
     const path = join(directory, name);
-    // Programs open their streams again by the name /dev/stdout, which only the owner may.
+    // Programs reopen their streams as /dev/stdout, which only the pipe's owner may do.
     if (user !== undefined) chownSync(path, user.uid, user.gid);
     opened.push(openSync(path, flags));
     return opened.at(-1)!;
   };
   try {
-    // An input that is to end with its first client must have no other writer than the keeper.
+    // With `stdinOnce` the keeper must be the only writer, so that the input can end with its first client.
     const reading = config.stdinOnce === true ? O_RDONLY | O_NONBLOCK : O_RDWR;
     const stdin = hasInput ? open('stdin', reading) : 'ignore';
     return start([stdin, open('stdout', O_RDWR), open('stderr', O_RDWR)]);

@@ -12,8 +12,8 @@ import {
 } from '../../../objects/containers/processes/peer-protection.ts';
 
 /**
- * These options of Node keep the program's own memory near 7 MB. They are in its environment, because a single
- * executable takes none as arguments; so its fuse passes them on. A pool of 0 would be a thread for each core.
+ * These Node options keep the program's own memory near 7 MB. They are in its environment, because a single executable
+ * takes none as arguments; its watchdog shell inherits them that way too. A pool of 0 would mean a thread per core.
  */
 const SMALL = '--max-old-space-size=16 --max-semi-space-size=1 --v8-pool-size=1 --no-warnings';
 

@@ -15,7 +15,10 @@ import { readRecordIfWhole, writeRecord } from './record-file.ts';
 import { createTerminal } from './script-terminal.ts';
 import { INSTANCE_VARIABLE } from './stray-processes.ts';
 
-/** Only its parent is told when a process ends, so other keepers look this often. Without /proc, a look runs `ps`. */
+/**
+ * Only its parent is notified when a process exits, so other keepers poll this often. Without /proc, each poll runs
+ * `ps`.
+ */
 const LOOK_MS = process.platform === 'linux' ? 100 : 1_000;
 
 /** The exit code that Kubernetes shows when a program could not be started. */

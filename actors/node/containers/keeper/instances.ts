@@ -24,7 +24,7 @@ import { kill, killStrays } from './stray-processes.ts';
 export const INSTANCES = 'instances';
 
 export interface Instances {
-  /** Goes on with the containers that a dead keeper has left, or ends them. */
+  /** Adopts the containers that a dead keeper has left, or ends them. */
   readonly inherit: (mayGoOn: boolean) => void;
   /** Starts the instance unless it was started before, by this keeper or an earlier one. */
   readonly start: (instance: string) => void;

@@ -35,14 +35,14 @@ export interface ProcessRights {
   /** Absent for the pod's user. */
   readonly user?: { readonly uid: number; readonly gid: number };
   readonly groups?: readonly number[];
-  /** Whether programs with extra rights (setuid) run without them. */
+  /** Whether `no_new_privs` is set, so that setuid programs gain no rights. */
   readonly hasNoNewPrivileges: boolean;
 }
 
 /** The file `config.json` of an instance: what to start. The peer writes it. */
 export interface ProcessConfig {
   readonly rights?: ProcessRights;
-  /** Its control group and the limits; absent when the machine does not allow one. */
+  /** Its cgroup and the limits; absent when the machine does not allow one. */
   readonly group?: { readonly path: string; readonly resources: ContainerResources };
   /** If the machine forbids so low a value, the keeper's value is used. */
   readonly oomScoreAdjust?: number;

@@ -1,4 +1,4 @@
-// Writes the log of one container instance: CRI lines, rotated by size, oldest files let go.
+// Writes the log of one container instance: CRI lines, rotated by size. The oldest files are archived or deleted.
 
 import { closeSync, fstatSync, openSync, writeSync } from 'node:fs';
 import { createLineCutter, criTime, formatCriLine } from '../../../objects/logs/cri-log.ts';
@@ -38,10 +38,7 @@ export function openLogFile(
 
   let lastMs = 0;
   let linesOfMs = 0;
-  /**
-   * Gives each line of a millisecond a nanosecond of its own, because a search that finds too many lines goes on by
-   * time.
-   */
+  /** Gives each line within a millisecond its own nanosecond, because log searches paginate by time. */
   const timesFromNow = (): (() => string) => {
     const nowMs = Date.now();
     if (nowMs !== lastMs) linesOfMs = 0;

@@ -1,5 +1,5 @@
-// The keeper of one pod, a small program that outlives its peer. Started in the pod's directory as
-// `keeper.cjs GENERATION [DEADLINE]`; the deadline is that of a keeper that died.
+// The keeper: the supervisor process of one pod, like containerd's shim, which outlives its peer. Started in the pod's
+// directory as `keeper.cjs GENERATION [DEADLINE]`; the deadline is that of a keeper that died.
 
 import { readdirSync, unlinkSync, writeSync, closeSync } from 'node:fs';
 import { createServer } from 'node:net';
@@ -57,7 +57,7 @@ const gracefulStop = createDeadline(() => beginGracefulStop());
 const fuse = createFuse(instances.groups, [String(generation + 1)]);
 let idleTimer: NodeJS.Timeout | undefined;
 
-// Containers that have a deadline do not go on if nobody knows when it is.
+// Containers that had a deadline must not continue if the deadline is unknown.
 instances.inherit(inheritedMs !== undefined || !wasFuseLit());
 setDeadline(inheritedMs);
 

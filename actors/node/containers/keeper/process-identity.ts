@@ -1,4 +1,4 @@
-// Tells a process from a later one that got the same pid: pid, start time and boot.
+// Distinguishes a process from a later one that reuses its pid, by pid, start time and boot id.
 
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';

@@ -17,7 +17,7 @@ while read -r line; do
 done`;
 
 export interface StandbyPlan {
-  /** What the shell does then. `$told` is the last line that it was told, and `"$@"` starts this program again. */
+  /** What the shell runs then. `$told` is the last line that it was sent, and `"$@"` starts this program again. */
   readonly script: string;
   /** The arguments of that start. */
   readonly words: readonly string[];

@@ -1,4 +1,4 @@
-// Holds a pod to its deadline when its keeper is killed.
+// The watchdog (`Fuse`): a shell that enforces a pod's deadline if its keeper is killed.
 //
 //   keeper --the deadline and the process groups, sent at each change--> its standby shell
 //   keeper killed --> the shell starts the next keeper, and tells it the deadline
@@ -25,7 +25,7 @@ while read -r now _ < /proc/uptime && [ "\${now%.*}\${now#*.}0" -lt "$due" ]; do
 for group in \${told#*:}; do kill -s KILL -- "-$group"; done`;
 
 export interface Fuse {
-  /** The deadline by `sinceBootMs`; without one there is no fuse. */
+  /** The deadline by `sinceBootMs`; without one there is no watchdog. */
   readonly set: (atMs: number | undefined) => void;
   /** Updates the list of running groups. */
   readonly tell: () => void;
@@ -35,8 +35,8 @@ export interface Fuse {
 export const wasFuseLit = (): boolean => existsSync(FUSE_RECORD);
 
 /**
- * `groups` returns the pids of the group leaders; `words` are the next keeper's, before the deadline. The first `set`
- * ends the fuse of the last keeper.
+ * `groups` returns the pids of the group leaders; `words` are the next keeper's arguments before the deadline. The
+ * first `set` ends the previous keeper's watchdog.
  */
 export function createFuse(groups: () => readonly number[], words: readonly string[]): Fuse {
   let earlier = readRecordIfWhole(FUSE_RECORD) as ProcessIdentity | undefined;
@@ -62,11 +62,11 @@ export function createFuse(groups: () => readonly number[], words: readonly stri
   };
 }
 
-/** Without a shell the record names this keeper, for it must still say that the pod has a deadline. */
+/** Without a shell the record names this keeper, because it must still show that the pod has a deadline. */
 function record(pid = process.pid): void {
   try {
     writeRecord(FUSE_RECORD, identityOf(pid) ?? identityOf(process.pid));
   } catch {
-    // The disk is full. The next keeper will not find this fuse, which then ends the pod at its last deadline.
+    // The disk is full. The next keeper will not find this watchdog, which then ends the pod at its last deadline.
   }
 }

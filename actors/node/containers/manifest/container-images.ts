@@ -7,14 +7,14 @@ import { pullPolicyOf } from '../../../kinds/values/image-reference.ts';
 import type { HeldImage } from '../../../objects/images/image-store.ts';
 
 export interface WantedImage {
-  /** As the manifest says it. */
+  /** As written in the manifest. */
   readonly image: string;
   readonly policy: string;
   /** Absent for the container's own image. */
   readonly volume?: string;
 }
 
-/** The images that are here for a container's volumes, by the names of these. */
+/** The pulled images of a container's volumes, by volume name. */
 export type VolumeImages = ReadonlyMap<string, HeldImage>;
 
 const wanted = (image = '', policy: string = pullPolicyOf(image)): WantedImage => ({
@@ -22,7 +22,7 @@ const wanted = (image = '', policy: string = pullPolicyOf(image)): WantedImage =
   policy,
 });
 
-/** Those of the volumes that the container mounts. */
+/** The images of the volumes that the container mounts. */
 export function volumeImagesOf(
   { spec }: Stored<'Pod'>,
   container: Container | undefined,
@@ -35,7 +35,7 @@ export function volumeImagesOf(
   });
 }
 
-/** The one to look for next. Its own is the last, because only that may change meanwhile. */
+/** The next image to check or pull. The container's own is last, because only that one can change meanwhile. */
 export const nextImageOf = (
   pod: Stored<'Pod'>,
   container: Container | undefined,

@@ -42,7 +42,7 @@ export function resourcesOf(
   };
 }
 
-/** The pod's CPU weight, which counts when there is not enough for all. */
+/** The pod's CPU weight, which matters under CPU contention. */
 export const podSharesOf = (pod: Stored<'Pod'>): number => sharesOf(podRequests(pod).cpuMillis);
 
 const sharesOf = (cpuMillis: number): number =>

@@ -1,4 +1,4 @@
-// Computes the user and the rights of a container: its own securityContext over the pod's. Pure.
+// Computes a container's user and privileges from its `securityContext` and the pod's. Pure.
 
 import type { Container, PodSecurityContext, SecurityContext } from 'kubernetes-types/core/v1.d.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';

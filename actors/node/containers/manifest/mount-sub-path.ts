@@ -1,4 +1,4 @@
-// The part of a volume that a mount asks for, with the container's variables filled in. Pure.
+// Resolves a volume mount's `subPath` or `subPathExpr`. Pure.
 
 import type { Container, VolumeMount } from 'kubernetes-types/core/v1.d.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';

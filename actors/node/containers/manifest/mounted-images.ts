@@ -1,4 +1,4 @@
-// Where a container sees the images of its volumes, and which parts of them. Pure.
+// The mounts of a container's image volumes, with their subPaths. Pure.
 
 import type { Container } from 'kubernetes-types/core/v1.d.ts';
 import { ok } from '../../../../runtime/index.ts';

@@ -1,8 +1,8 @@
-// The path of a pod's control group. Pure.
+// The path of a pod's cgroup. Pure.
 
 import type { Stored } from '../../../kinds/kinds.ts';
 
-/** The parent of the control groups of all pods on a machine, whichever peer runs them. */
+/** The parent of the cgroups of all pods on a machine, whichever peer runs them. */
 export const PODS_CGROUP = '/skein';
 
 /** The pod's group, such as `/skein/pod6f1c…`. All pods' groups are siblings, so that their weights are comparable. */

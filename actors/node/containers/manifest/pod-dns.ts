@@ -10,7 +10,7 @@ export interface ClusterDns {
   readonly domain: string;
 }
 
-/** The limits of common resolvers, the same as Kubernetes applies: what is beyond is left out. */
+/** The limits of common resolvers, as Kubernetes applies them; the excess is dropped. */
 const SERVERS_LIMIT = 3;
 const SEARCHES_LIMIT = 32;
 const SEARCH_CHARACTERS_LIMIT = 2_048;
@@ -70,8 +70,8 @@ function clusterFirst(
 }
 
 /**
- * Parses a resolv.conf. If there are several `search` lines, the last one counts, as for other programs. The root domain
- * in it would send each question for a cluster's name to strangers.
+ * Parses a resolv.conf. If there are several `search` lines, the last one counts, as for other programs. The root
+ * domain in a search list would leak every query for a cluster name to external servers.
  */
 export function parseResolvConf(text: string): DnsConfig {
   const lines = text.split('\n').map((line) => line.trim().split(/\s+/));

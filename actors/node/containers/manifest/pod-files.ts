@@ -16,6 +16,6 @@ export interface PodFiles {
   readonly lastLines: (logPath: string, mostLines: number, mostBytes: number) => Promise<string>;
   /** The machine's own /etc/hosts. */
   readonly nodeHosts: () => Promise<string>;
-  /** Removes all files of a pod. May be repeated. */
+  /** Removes all files of a pod. Idempotent. */
   readonly remove: (podUid: string) => Promise<Result<void>>;
 }

@@ -74,7 +74,7 @@ interface PodsGroup extends PodsMemory {
   readonly activeCacheBytes: number;
 }
 
-/** The groups of pods that exist. A driver creates its group with the first pod. */
+/** The existing parent cgroups of pods. A driver creates its cgroup with the first pod. */
 function podGroups(host: CgroupHost): readonly PodsGroup[] {
   const { usage, prefix } = layoutOf(host);
   return [PODS_CGROUP, PODS_SLICE].flatMap((group) => {
@@ -90,7 +90,10 @@ function podGroups(host: CgroupHost): readonly PodsGroup[] {
   });
 }
 
-/** What pods may still use before the kernel kills one at their common limit. Infinity where they have no group. */
+/**
+ * How much more memory pods may use before the kernel OOM-kills one at their shared limit. Infinity if they have no
+ * cgroup.
+ */
 export const podsMemoryLeft = (host: CgroupHost = thisMachine): number =>
   Math.min(...podGroups(host).map((one) => one.limitBytes - one.usedBytes + one.activeCacheBytes));
 

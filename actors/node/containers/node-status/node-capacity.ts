@@ -1,4 +1,4 @@
-// Reads this machine's capacity for pods and its current load.
+// Adapter: reads this machine's capacity for pods and its current load.
 
 import { spawnSync } from 'node:child_process';
 import { availableParallelism, cpus, freemem, totalmem } from 'node:os';

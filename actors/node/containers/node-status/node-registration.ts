@@ -41,8 +41,8 @@ export interface NodePlace {
 }
 
 /**
- * Finds the addresses of this peer. A known peer keeps its own, even while it is cut off; a new one takes a range
- * through the log, so that no two peers of a zone share one. Resolves with undefined when aborted.
+ * Finds the addresses of this peer. A known peer keeps its own, even while it is partitioned; a new one allocates a
+ * range through the Raft log, so that no two peers of a zone share one. Resolves with undefined when aborted.
  */
 export async function takePlace(
   options: RegistrationOptions,
@@ -98,11 +98,11 @@ async function take(store: Store, range: string, peerId: string): Promise<boolea
 export interface KeptNode {
   /** Resolves once the zone has this peer's Node; false when the peer ended before. */
   readonly registered: Promise<boolean>;
-  /** From now on the Node is not made anew: this peer leaves. */
+  /** Stops recreating the Node, because this peer is leaving. */
   readonly letGo: () => void;
 }
 
-/** Writes the Node, and again whenever somebody deletes it while its peer lives. */
+/** Writes the Node, and recreates it if it is deleted while its peer is running. */
 export function keepNode(options: RegistrationOptions, self: NodeSelf): KeptNode {
   const { objects, log, signal } = options;
   const leaving = new AbortController();
@@ -117,7 +117,7 @@ export function keepNode(options: RegistrationOptions, self: NodeSelf): KeptNode
   return { registered: writing, letGo: () => leaving.abort() };
 }
 
-/** Writes the Node, and repeats that until the log has it. Returns false when aborted. */
+/** Writes the Node, retrying until the write is committed. Returns false when aborted. */
 export async function registerNode(options: RegistrationOptions, self: NodeSelf): Promise<boolean> {
   const { store, objects, clock, log } = options;
   while (!options.signal.aborted) {

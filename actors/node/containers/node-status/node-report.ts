@@ -103,7 +103,7 @@ export interface NodeReport {
   readonly engine?: string | undefined;
   /** The engine does not answer: running containers continue, but new ones could not start. */
   readonly isEngineAway?: boolean;
-  /** Undefined until it is known; without a standing where this machine has no Ingress to answer for. */
+  /** Undefined until it is known; `standing` is undefined if this machine has no Ingress to serve. */
   readonly ingress?: { readonly standing: IngressStanding | undefined };
 }
 
@@ -126,7 +126,7 @@ const isExtended = (resource: string): boolean => resource.includes('/');
 export const advertised = (capacity: Quantities = {}): Quantities =>
   Object.fromEntries(Object.entries(capacity).filter(([name]) => isExtended(name)));
 
-/** Pods may have all extended resources that the Node has, and none that it no longer has. */
+/** Makes all extended resources in the Node's capacity allocatable, and removes those that it no longer has. */
 function withAdvertised(status: Node['status']): Node['status'] {
   const { capacity, allocatable } = status ?? {};
   const own = Object.entries(allocatable ?? {}).filter(([name]) => !isExtended(name));

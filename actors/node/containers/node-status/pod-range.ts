@@ -10,7 +10,7 @@ const RANGE_COUNT = 64 * 256;
 /** The key that contains the id of the peer with this range. */
 export const podRangeKey = (range: string): string => `/skein/pod-ranges/${range}`;
 
-/** A range is taken once, and then belongs to that peer for good. */
+/** A range is allocated once, and then belongs to that peer permanently. */
 export const podRangeRule: RecordRule = {
   prefix: podRangeKey(''),
   refuse: ({ before, value, isPinned }, { peer, behalf }) => {
@@ -33,7 +33,7 @@ export function* podRanges(peerId: string): Generator<string> {
     yield rangeAt((first + offset) % RANGE_COUNT);
 }
 
-/** The first range that no other peer of the zone has, according to this replica. */
+/** The first range that no other peer of the zone has, according to this peer's Raft replica. */
 export function freePodRange(
   view: StoreView,
   peerId: string,

@@ -1,4 +1,5 @@
-// The actor that follows the size of the zone's state with the Node's allocatable memory and the limit of the pods' cgroup.
+// The actor that adjusts the Node's allocatable memory and the limit of the pods' cgroup to the size of the zone's
+// state.
 
 import type { Store } from '../../../../consensus/index.ts';
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';

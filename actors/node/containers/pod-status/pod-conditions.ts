@@ -1,4 +1,4 @@
-// Derives the pod conditions that a node sets, by Kubernetes' rules and in its words. Pure.
+// Derives the pod conditions that a node sets, with Kubernetes' rules and messages. Pure.
 
 import type { PodCondition } from 'kubernetes-types/core/v1.d.ts';
 import { findCondition } from '../../../kinds/meta/conditions.ts';
@@ -41,7 +41,7 @@ type Said = Pick<PodCondition, 'status' | 'reason' | 'message'>;
 
 const TRUE: Said = { status: 'True' };
 
-/** Shows controllers that count failures that this one was not the pod's own fault. */
+/** Tells controllers that count failures that this one was not the pod's own fault. */
 const DISRUPTED: Said = {
   status: 'True',
   reason: 'TerminationByKubelet',

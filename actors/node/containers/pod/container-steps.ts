@@ -195,7 +195,7 @@ function stepRunning(
   return stopAlone(pod, container, order, why, nowMs);
 }
 
-/** How long a new image waits: whoever takes it back within this time restarts nothing. */
+/** The delay before an image change takes effect. A change that is reverted within this time restarts nothing. */
 const SETTLE_MS = 1_000;
 
 /** Waits before a container with an old image is replaced. Undefined when it has waited long enough. */

@@ -1,4 +1,4 @@
-// The Events that a pod's life produces, with Kubernetes' reasons and in its words. Pure.
+// The Events of a pod's lifecycle, with Kubernetes' reasons and messages. Pure.
 
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { WantedImage } from '../manifest/container-images.ts';
@@ -55,7 +55,7 @@ export function newsOfEvent(
     case 'container-refused':
       return newsOfRefusal(wantedBy(pod, life, event.name), event);
     case 'sandbox-failed':
-      // Nobody misses the sandbox of a pod that was deleted meanwhile.
+      // A sandbox failure is irrelevant for a pod that was deleted meanwhile.
       return life.ending === undefined ? [warning(event.reason, event.message, '')] : [];
     case 'hook-ended': {
       const { kind, problem, name } = event;

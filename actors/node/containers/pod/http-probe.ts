@@ -22,7 +22,7 @@ export async function lookByHttp(target: HttpTarget, signal: AbortSignal): Promi
   } catch (error) {
     if (target.isHook !== true || !target.isTls || !isWithoutTls(error)) throw error;
     const { host, port, headers } = target;
-    // Whoever listens on the way must not learn the password.
+    // The password must not be sent unencrypted.
     const shown = headers.filter(([name]) => name.toLowerCase() !== 'authorization');
     await follow({ ...target, isTls: false, headers: shown }, signal).catch(() => {
       throw error;
@@ -34,7 +34,7 @@ export async function lookByHttp(target: HttpTarget, signal: AbortSignal): Promi
   }
 }
 
-/** Node tells only by this text that a server answered without TLS. */
+/** Only this error text tells that a server answered without TLS. */
 const isWithoutTls = (error: unknown): boolean =>
   (error as NodeJS.ErrnoException).code === 'EPROTO' &&
   (error as Error).message.includes('wrong version number');

@@ -1,4 +1,4 @@
-// Decides whether an image is pulled, and explains image errors in Kubernetes' words. Pure.
+// Applies `imagePullPolicy`, and describes image errors with Kubernetes' messages. Pure.
 
 import { parseImageReference } from '../../../kinds/values/image-reference.ts';
 import type { HeldImage } from '../../../objects/images/image-store.ts';
@@ -32,7 +32,7 @@ export function pullProblem(
   };
 }
 
-/** Errors that may end at the registry: the container waits as long as after a crash. */
+/** Errors that may be resolved at the registry: the container backs off as after a crash. */
 export const isPullProblem = (reason: string): boolean =>
   reason === 'ErrImagePull' || reason === 'ImagePullBackOff';
 

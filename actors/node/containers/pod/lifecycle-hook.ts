@@ -17,7 +17,7 @@ interface Hooked {
   readonly prober: Prober;
 }
 
-/** A postStart hook has no time limit, so this is the longest time that a timer can count. */
+/** A postStart hook has no timeout, so this is the longest time that a timer can count. */
 const ENDLESS_MS = 2 ** 31 - 1;
 
 export async function runHook(

@@ -65,7 +65,7 @@ export type PodEvent =
     }
   /** Stopping it has failed and must be repeated. */
   | { readonly type: 'stop-failed'; readonly id: string }
-  /** The container must start anew, to get what its manifest says now. */
+  /** The container must restart to get what its manifest says now. */
   | { readonly type: 'outdated'; readonly name: string }
   | {
       readonly type: 'looked';
@@ -79,7 +79,7 @@ export type PodEvent =
   | {
       readonly type: 'end';
       readonly graceMs: number;
-      /** Whether connections to a Service may lead to it now. */
+      /** Whether a Service may currently route connections to the pod. */
       readonly isServed?: boolean;
       readonly failure?: Ending['failure'];
     };
@@ -317,7 +317,7 @@ function afterStatus(
   };
 }
 
-/** All machines have heard by then that a pod ends, and lead new connections elsewhere. */
+/** By then all machines know that the pod is terminating, and route new connections elsewhere. */
 const HEARD_MS = 1_000;
 
 function sooner(

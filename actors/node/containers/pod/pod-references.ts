@@ -12,7 +12,7 @@ import { containersOf } from './pod-state.ts';
 /** A reference such as `ConfigMap/NAME`; all are in the pod's namespace. */
 const reference = (kind: KindId, name: string | undefined): string => `${kind}/${name ?? ''}`;
 
-/** Pods choose bundles by labels too, so a change of any may matter. */
+/** Pods also select bundles by label, so a change to any bundle may matter. */
 const ANY_BUNDLE = reference('ClusterTrustBundle', '');
 
 /** Whether the object of this key is among those that `referencesOf` finds for the pod. */
@@ -25,7 +25,7 @@ export function refersTo(
   return pod.metadata?.namespace === namespace && referencesOf(pod).has(reference(kind, name));
 }
 
-/** The name of the PodCertificateRequest for this source. Sources that say the same share one. */
+/** The name of the PodCertificateRequest for this source. Identical sources share one. */
 export function certificateRequestName(
   { metadata }: Stored<'Pod'>,
   source: PodCertificateProjection,

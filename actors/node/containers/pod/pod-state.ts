@@ -55,13 +55,13 @@ export interface Refusal {
   readonly atMs: number;
   /** Its own image in the manifest at that time; if that has changed, the container is tried again at once. */
   readonly image: string;
-  /** The image that was looked for last: its own, or that of a volume. */
+  /** The image that was last checked or pulled: its own, or that of a volume. */
   readonly wanted: string;
 }
 
 export type HookKind = 'postStart' | 'preStop';
 
-/** Says that a running container must stop. */
+/** An order to stop a running container. */
 export interface StopOrder {
   readonly graceMs: number;
   /** When its grace period ends, which includes the preStop hook. */
@@ -70,7 +70,7 @@ export interface StopOrder {
   readonly isUnwell: boolean;
   /** Another instance with the new image replaces this one, regardless of the restart policy. */
   readonly isReplaced?: boolean;
-  /** Whether the driver was asked to stop it. */
+  /** Whether the driver has been asked to stop it. */
   readonly isAsked: boolean;
 }
 
@@ -120,7 +120,7 @@ export interface ContainerLife {
   readonly run: ContainerRun;
   /** The image of the newest instance, as shown in its status; '' when the driver uses no images. */
   readonly imageId: string;
-  /** What was found for its volumes since it last began to start. */
+  /** The images found for its volumes since its last start began. */
   readonly volumeImages?: VolumeImages | undefined;
   /** Why the last attempt to start failed; present until an instance runs. */
   readonly refusal?: Refusal | undefined;
@@ -132,13 +132,13 @@ export interface ContainerLife {
   readonly probes: Readonly<Partial<Record<ProbeKind, ProbeState>>>;
 }
 
-/** Says that the whole pod must end, or has finished. */
+/** Records that the whole pod must terminate, or has finished. */
 export interface Ending {
   readonly graceMs: number;
   readonly deadlineMs: number;
   /** True when its deletion was requested, so that nothing of it stays here. Otherwise its logs and exits stay. */
   readonly isAsked: boolean;
-  /** When nobody leads connections to it any more; undefined when nobody did. */
+  /** When Services will have stopped routing connections to it; undefined if none did. */
   readonly leftAtMs?: number | undefined;
   /** Why the pod failed, if it was not because of its containers: DeadlineExceeded, Evicted. */
   readonly failure?: { readonly reason: string; readonly message: string } | undefined;

@@ -17,7 +17,10 @@ export type ProbeTarget =
       readonly path: string;
       readonly headers: readonly (readonly [string, string])[];
       readonly timeoutMs: number;
-      /** Whether this is a hook, for which any status is a success, and a server without TLS is asked without it. */
+      /**
+       * Whether this is a hook, for which any status is a success, and which falls back to HTTP if the server has no
+       * TLS.
+       */
       readonly isHook?: boolean;
     }
   | {

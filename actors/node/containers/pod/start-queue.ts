@@ -1,4 +1,4 @@
-// Lets only a few pods start at once, so that a peer that gets hundreds of them still answers.
+// Limits how many pods start at once, so that a peer that gets hundreds of them stays responsive.
 
 import type { Clock } from '../../../../runtime/index.ts';
 
@@ -6,13 +6,13 @@ import type { Clock } from '../../../../runtime/index.ts';
 const STARTS_PER_CPU = 2;
 const STARTS_AT_LEAST = 4;
 
-/** A start that takes longer waits for something else than CPU, so the next one begins. */
+/** A start that takes longer is not waiting for CPU, so the next one begins. */
 const TURN_MS = 5_000;
 
 export interface StartLine {
-  /** The pod is being prepared. It enters when that is done, unless it has left before. */
+  /** Registers a pod that is being prepared. It enters the queue when that is done, unless it has left before. */
   readonly join: (uid: string) => {
-    /** Resolves with a function that ends the turn, or with undefined if the pod has left the line. */
+    /** Resolves with a function that ends the turn, or with undefined if the pod has left the queue. */
     readonly enter: () => Promise<(() => void) | undefined>;
   };
   /** The pod must not start any more. It loses its place, but not a turn that has begun. */

@@ -1,4 +1,4 @@
-// Decides which pod is evicted first when a machine runs short. Pure; the order is the kubelet's.
+// Decides which pod is evicted first under node pressure. Pure; the order is the kubelet's.
 //
 //   1. pods that use more than they requested     so BestEffort comes before Guaranteed, and before Burstable within its request
 //   2. lower priority

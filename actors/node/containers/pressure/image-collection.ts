@@ -1,4 +1,5 @@
-// Decides which unused images to remove, the longest unused first. Pure; the thresholds are the kubelet's.
+// Image garbage collection: decides which unused images to remove, least recently used first. Pure; the thresholds are
+// the kubelet's.
 //
 //   disk over 85 % full --> down to 80 %        pressure on disk or inodes --> all unused images
 

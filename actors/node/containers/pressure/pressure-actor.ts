@@ -1,4 +1,5 @@
-// The actor that watches the machine for shortages, reports them, and frees resources one step at a time.
+// The eviction manager: the actor that watches for node pressure, reports it, and reclaims resources one step at a
+// time.
 //
 //   measure --> enough ----------------------------> measure again in 10 s
 //           \-> short --> remove unused images and dead containers --> measure again

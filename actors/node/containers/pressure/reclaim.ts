@@ -1,4 +1,4 @@
-// Relieves a shortage: removes unused images and dead containers first, then evicts a pod.
+// Reclaims resources under node pressure: removes unused images and dead containers first, then evicts a pod.
 
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { Stored } from '../../../kinds/kinds.ts';

@@ -1,4 +1,5 @@
-// Decides when a machine is under pressure, and when pods are evicted for it. Pure; the rules are the kubelet's.
+// Eviction thresholds: decides when a node is under pressure, and when pods are evicted for it. Pure; the rules are the
+// kubelet's.
 //
 //   enough ---- below the threshold ----> pressure: no new pods ---- grace over ----> reclaim
 //      ^                                                                                 |
@@ -35,7 +36,7 @@ export const DEFAULT_THRESHOLDS: readonly Threshold[] = [
   { signal: 'pid.available', share: 0.05, amount: 1_000, graceMs: 0 },
 ];
 
-/** A condition stays for this long after the shortage, so that pods do not come and go. */
+/** The pressure transition period: a condition stays for this long after the shortage, so that it does not flap. */
 const CALM_MS = 5 * 60_000;
 
 export interface PressureMemory {

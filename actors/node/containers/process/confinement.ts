@@ -80,7 +80,7 @@ function conflictOf(
   return idConflict(rights, { own, others, privilegedGroups: privilegedGroupsIn(text) });
 }
 
-/** Changes the limits of a running instance, if it has a control group. */
+/** Changes the limits of a running instance, if it has a cgroup. */
 export function reconfine(
   parent: string | undefined,
   instance: string,

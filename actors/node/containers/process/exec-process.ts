@@ -22,8 +22,8 @@ import { ROOT_VARIABLE } from './mount-links.ts';
 import type { UserIds } from './pod-user.ts';
 
 /**
- * This process waits until its child has entered its directory. One in a volume may lie on a disk that does not answer,
- * so the child goes there by itself.
+ * Spawning blocks until the child has entered its working directory. A directory in a volume may be on a hung disk, so
+ * the child changes to it by itself.
  */
 function startOf(
   { workingDirectory, environment }: ProcessConfig,
@@ -35,7 +35,7 @@ function startOf(
     : { cwd: workingDirectory, words };
 }
 
-/** Node drops the output of a child that ends before anybody reads it. This stream keeps it. */
+/** Node drops the output of a child that exits before it is read. This stream buffers it. */
 function kept(output: Readable): Readable {
   const keeping = new PassThrough();
   output.once('close', () => keeping.end());

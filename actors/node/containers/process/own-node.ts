@@ -1,4 +1,4 @@
-// Pods that are processes may ask for `node`, as they may where Node runs their peer. A single executable has it inside.
+// Provides `node` to pods that run as processes, even if the peer is a single executable with Node built in.
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,7 +7,7 @@ import { isSea } from 'node:sea';
 /** The program inside a single executable that does what `node` does (scripts/single-file.cjs). */
 const OWN_NODE = 'bin/node';
 
-/** The command to run for a command; `searched` is the container's PATH. Whoever has installed Node gets that one. */
+/** Resolves a command; `searched` is the container's PATH. An installed Node takes precedence over the built-in one. */
 export function withOwnNode(command: readonly string[], searched: string): readonly string[] {
   if (command[0] !== 'node' || !isSea()) return command;
   const isInstalled = searched.split(':').some((place) => existsSync(join(place, 'node')));

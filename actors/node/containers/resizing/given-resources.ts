@@ -1,4 +1,5 @@
-// What running containers have of CPU and memory, while the manifest may ask for something else already. Pure.
+// Tracks the CPU and memory that running containers actually have, while the manifest may already ask for other
+// amounts. Pure.
 
 import type { Container, ResourceRequirements } from 'kubernetes-types/core/v1.d.ts';
 import { sameValue } from '../../../kinds/rules/field-rules.ts';
@@ -14,7 +15,7 @@ const resizable = ({ spec }: Stored<'Pod'>): readonly Container[] => [
   ...(spec?.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always'),
 ];
 
-/** What the manifest gives them. */
+/** The resources that the manifest asks for. */
 export const askedFor = (pod: Stored<'Pod'>): Given =>
   new Map(resizable(pod).map(({ name, resources = {} }) => [name, resources]));
 
@@ -30,14 +31,16 @@ export function givenBefore(pod: Stored<'Pod'>): Given {
 const amounts = ({ requests, limits }: ResourceRequirements): unknown =>
   RESIZED.map((name) => [requests?.[name] ?? '', limits?.[name] ?? '']);
 
-/** The containers that have something else than their manifest says. */
+/** The containers whose resources differ from their manifest. */
 export const resizedContainers = (pod: Stored<'Pod'>, given: Given): readonly Container[] =>
   resizable(pod).filter(({ name, resources = {} }) => {
     const has = given.get(name);
     return has !== undefined && !sameValue(amounts(has), amounts(resources));
   });
 
-/** The manifest with what its containers have. A container that restarts meanwhile gets no more. */
+/**
+ * The manifest with the resources that its containers actually have. A container that restarts meanwhile gets no more.
+ */
 export function asGiven(pod: Stored<'Pod'>, given: Given): Stored<'Pod'> {
   const changed = new Set(resizedContainers(pod, given).map(({ name }) => name));
   if (changed.size === 0) return pod;
@@ -56,7 +59,7 @@ export function asGiven(pod: Stored<'Pod'>, given: Given): Stored<'Pod'> {
   };
 }
 
-/** Whether a container must start anew, because it takes a changed resource only then. */
+/** Whether a container must restart, because its `resizePolicy` requires that for a changed resource. */
 export function needsRestart(container: Container, given: Given): boolean {
   const { name, resources = {} } = container;
   const policies =

@@ -1,4 +1,4 @@
-// Decides whether a running pod can have other resources, and says in its conditions how far that is. Pure.
+// Decides whether an in-place pod resize is feasible, and shows its progress in the pod's conditions. Pure.
 //
 //   asked for --> fits --> promised by the node's record --> changed
 //             --> Deferred, until others leave
@@ -38,7 +38,7 @@ export function verdictOn(
     return { reason: 'Infeasible', message };
   }
   for (const [name, of] of amounts) {
-    // Giving something back is always possible.
+    // Reducing a resource is always possible.
     if (wanted[of] <= (held?.[of] ?? 0) || used[of] + wanted[of] <= room[of]) continue;
     const message = `Node didn't have enough resource: ${name}, requested: ${wanted[of]}, used: ${used[of]}, capacity: ${room[of]}`;
     return { reason: 'Deferred', message };
@@ -46,7 +46,7 @@ export function verdictOn(
   return 'fits';
 }
 
-/** How far it is; undefined when the containers have what the manifest says. */
+/** The state of the resize; undefined when the containers have what the manifest says. */
 export type Resize =
   | ({ readonly type: 'pending' } & Pending)
   /** `problem` says why the containers could not be changed yet. */

@@ -1,4 +1,4 @@
-// Adapter: talks to a UDP port of a pod of this machine, or of another address.
+// Adapter: opens a UDP flow to a pod on this machine, or to another address.
 
 import { createSocket } from 'node:dgram';
 import type { Duplex } from 'node:stream';
@@ -6,7 +6,7 @@ import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import { createDatagramStream } from '../../../objects/containers/datagram-stream.ts';
 
-/** Whether anybody is there shows only when there is an answer. */
+/** Only a reply shows whether anything is listening. */
 export function dialDatagrams(host: string, port: number): Promise<Result<Duplex>> {
   return new Promise((resolve) => {
     const socket = createSocket(host.includes(':') ? 'udp6' : 'udp4');
@@ -19,7 +19,7 @@ export function dialDatagrams(host: string, port: number): Promise<Result<Duplex
       resolve(failed(new SkeinError('unavailable', `${host}:${port}: ${message}`)));
     });
     socket.on('message', take);
-    // Given to `connect`, this would be called after a failure, too.
+    // As the callback of `connect`, this would also be called after a failure.
     socket.once('connect', () => resolve(ok(stream)));
     socket.connect(port, host);
   });

@@ -11,7 +11,7 @@ import { dialDatagrams } from './dial-datagrams.ts';
 import { createLogOutput } from './log-output.ts';
 import { readLogLines } from './log-reader.ts';
 
-/** The time limit for a new connection. */
+/** The timeout for a new connection. */
 const CONNECT_LIMIT_MS = 5_000;
 
 /** The PodStreams of one node; `target.node` must be this node. */

@@ -37,7 +37,7 @@ export interface MeshPodStreamsOptions {
   readonly node: string;
   readonly local: PodStreams;
   readonly mesh: Pick<Mesh, 'memberNamed' | 'openStream' | 'handleStream'>;
-  /** Whether a client at another peer may connect to a pod here. Older peers do not tell who it is. */
+  /** Whether a client at another peer may connect to a pod here. Older peers do not send the client's address. */
   readonly mayConnect?: (asked: AskedConnection) => boolean;
 }
 
@@ -63,7 +63,7 @@ const judgedBy = (
       : failed(new SkeinError('forbidden', 'a network policy refuses the connection')),
 });
 
-/** A peer tells its load once it answers streams. One of version 0.1.0 ends when it gets a stream earlier. */
+/** A peer publishes its load once it accepts streams. A peer of version 0.1.0 crashes on an earlier stream. */
 const hasTakenUpWork = ({ facts }: Member): boolean => facts.load !== undefined;
 
 /** Also answers other peers, until `close`. */

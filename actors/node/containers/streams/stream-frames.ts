@@ -148,7 +148,7 @@ export async function sendFrames(source: Readable, type: number, stream: Writabl
   await finished(source, { writable: false }).catch(() => undefined);
 }
 
-/** Calls `then` when the stream has passed on its data, or is closed. One that was ended tells of no drain. */
+/** Calls `then` when the stream has passed on its data, or is closed. An ended stream emits no `drain`. */
 function whenDrained(writable: Writable, then: () => void): void {
   const done = (): void => {
     writable.off('drain', done).off('finish', done).off('close', done);

@@ -1,4 +1,4 @@
-// Keeps the volumes that this machine has brought: which there are, and for which pods.
+// Tracks the volumes that are attached to this machine, and the pods that use them.
 //
 //   pod asks --> written down --> brought --> opened for the pod
 //   pod ends --> closed --> no pod left? --> taken away --> forgotten
@@ -14,13 +14,13 @@ import type {
 } from '../../../objects/storage/volume-attacher.ts';
 import type { MachineRecords } from '../machine-records.ts';
 
-/** What is remembered of a volume, from before it is brought until it has been taken away. */
+/** The durable record of a volume, from before it is attached until it has been detached. */
 export interface BroughtRecord extends BroughtVolume {
   readonly bringer: string;
   readonly users: readonly VolumeUser[];
 }
 
-/** A volume that somebody here can bring. */
+/** A volume for which this machine has an attacher. */
 export interface BroughtPlan {
   readonly type: 'brought';
   readonly bringer: string;
@@ -29,17 +29,17 @@ export interface BroughtPlan {
 }
 
 export interface BroughtVolumes {
-  /** Undefined when nobody here brings such volumes. Errors are shown in a FailedMount event. */
+  /** Undefined if no attacher here handles such volumes. Errors are shown in a FailedMount event. */
   readonly planFor: (asked: AskedVolume) => Result<BroughtPlan> | undefined;
-  /** May be repeated, as before each start of a container. What this run of the peer has done is not done again. */
+  /** Idempotent, and called before each container start. Work that this run of the peer has done is not repeated. */
   readonly open: (plan: BroughtPlan) => Promise<Result<BroughtPlace>>;
   /** The pod runs, and its claim may have changed. Opens the volume if this run of the peer has not done so. */
   readonly refresh: (plan: BroughtPlan) => Promise<Result<void>>;
-  /** Takes back what the pod had. May be repeated, and must be after a failure. */
+  /** Releases the pod's volumes. Idempotent, and must be repeated after a failure. */
   readonly release: (podUid: string) => Promise<Result<void>>;
-  /** The uids of pods for which something was brought. */
+  /** The uids of pods that have attached volumes. */
   readonly pods: () => Promise<Result<readonly string[]>>;
-  /** The peer stops. What pods have stays. */
+  /** Called when the peer stops. Pods keep their volumes. */
   readonly close: () => void;
 }
 
@@ -62,13 +62,13 @@ export function createBroughtVolumes(
 ): BroughtVolumes {
   let reading: Promise<Result<Map<string, BroughtRecord>>> | undefined;
   let writing: Promise<unknown> = Promise.resolve();
-  /** Work for the same volume follows each other. */
+  /** Serialises the work for each volume. */
   const turns = new Map<string, Promise<unknown>>();
-  /** What this run of the peer knows to be in its place: by volume, and by volume and pod. */
+  /** What this run of the peer knows to be mounted: by volume, and by volume and pod. */
   const placed = new Map<string, BroughtPlace>();
   const opened = new Map<string, Map<string, BroughtPlace>>();
 
-  /** A failure is no answer for ever: the next call reads again. */
+  /** A failure is not cached: the next call reads again. */
   const all = async (): Promise<Result<Map<string, BroughtRecord>>> => {
     reading ??= records
       .read()
@@ -100,7 +100,7 @@ export function createBroughtVolumes(
     return failed(new SkeinError('unsupported', why));
   };
 
-  /** The volume without this user. Without any user, it is taken away and forgotten. */
+  /** Removes this user from the volume. A volume without users is detached and its record deleted. */
   const without = async (
     known: Map<string, BroughtRecord>,
     record: BroughtRecord,
@@ -118,14 +118,14 @@ export function createBroughtVolumes(
       placed.delete(record.id);
       opened.delete(record.id);
       const taken = await bringer.value.takeAway(record);
-      // Until it is gone, the last users stay written down, so that somebody asks for this again.
+      // The last users stay in the record until the volume is detached, so that the release is retried.
       if (!taken.ok) return taken;
       known.delete(record.id);
     } else known.set(record.id, { ...record, users });
     return write(known);
   };
 
-  /** Written down before anything is done, so that all of it is undone. */
+  /** Recorded before anything is done, so that all of it can be undone. */
   const noted = async (
     known: Map<string, BroughtRecord>,
     { bringer, volume }: BroughtPlan,
@@ -207,7 +207,7 @@ export function createBroughtVolumes(
       const ids = [...known.value.values()]
         .filter(({ users }) => users.some(isLeaving))
         .map(({ id }) => id);
-      // One that hangs does not keep the others here.
+      // Concurrently, so that a hanging volume does not block the release of the others.
       const outcomes = await Promise.all(
         ids.map((id) =>
           inTurn(id, async () => {

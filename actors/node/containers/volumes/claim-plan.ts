@@ -56,7 +56,7 @@ export function claimPlan(volume: Volume, { volume: found }: BoundClaim): Result
     return refuse('unsupported', `no node can mount a volume like "${name}"`);
   }
   const isReadOnly = volume.persistentVolumeClaim?.readOnly === true;
-  // Whoever only reads takes the files from nobody.
+  // A read-only user does not take ownership of the files.
   return ok({
     type: 'claim',
     path,

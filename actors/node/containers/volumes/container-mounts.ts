@@ -83,8 +83,8 @@ export async function containerMounts(
 }
 
 /**
- * Who gets the files of a claim: the user that its containers run as, which is the pod's own unless they say `runAsUser`.
- * Nobody if they name several, since each would take the files from the others.
+ * The owner for a claim's files: the user that its containers run as, which is the pod's own unless they set
+ * `runAsUser`. Undefined if they name several, since each would take the files from the others.
  */
 function ownerOf({ spec }: Stored<'Pod'>, volume: string, own: PodUser): PodUser | undefined {
   const whole = spec?.securityContext;

@@ -1,4 +1,4 @@
-// Makes the keys of pods, each with a request for a certificate: an adapter over node:crypto and @peculiar/x509.
+// Adapter over node:crypto and @peculiar/x509: generates the keys of pods, each with a certificate signing request.
 
 import { KeyObject, webcrypto } from 'node:crypto';
 import type { KeyType } from '../../../kinds/certificates/certificate-kinds.ts';

@@ -60,13 +60,15 @@ export interface NodeVolumes extends PodVolumes {
   readonly close: () => Promise<void>;
 }
 
-/** Changes with the cluster's authority, which then signs all tokens anew. */
+/** Changes with the cluster's certificate authority, which then signs all tokens again. */
 const ROOT_CERTIFICATES = 'kube-root-ca.crt';
 /** A failed update is tried again after this time. */
 const RETRY_MS = 10_000;
 /** Volumes whose driver asks for it are refreshed this often. */
 const REFRESH_MS = 60_000;
-/** How long a peer that stops waits for work at its volumes. Its pods run on, but not without it for long. */
+/**
+ * How long a stopping peer waits for volume operations. Its pods keep running, but should not be without it for long.
+ */
 const FAREWELL_MS = 2_000;
 /** Node's timers are limited to 24 days; tokens are renewed sooner. */
 const LONGEST_WAIT_MS = 24 * 3_600_000;
@@ -113,16 +115,16 @@ export function createNodeVolumes(options: NodeVolumesOptions): NodeVolumes {
   const release = async (podUid: string): Promise<Result<void>> => {
     const one = held.get(podUid);
     if (one !== undefined) await end(one);
-    // What lies in a volume is unmounted before the volume itself.
+    // Mounts inside a volume are removed before the volume itself.
     const removed = await disk.remove(podUid);
     if (!removed.ok) return removed;
-    // Directories of this machine are free now, even if a server or driver does not take its volumes back.
+    // The local directories are free now, even if a server or driver does not release its volumes.
     (await left).delete(podUid);
     const released = (await brought?.release(podUid)) ?? removed;
     if (released.ok) held.delete(podUid);
     return released;
   };
-  /** Its object may stay for long, so nobody else asks again for what was not taken back. */
+  /** The Pod object may remain for a long time, so nothing else would retry a failed release. */
   const releaseEnded = async (one: HeldPod): Promise<void> => {
     const uid = one.pod.metadata?.uid ?? '';
     const released = await release(uid);

@@ -16,7 +16,7 @@ import type { ObjectView, ObjectWrite } from '../../../objects/objects.ts';
 import type { CertificateWish } from './volume-file.ts';
 
 const KIND = 'PodCertificateRequest';
-/** Answers are pushed. This is for a request that was lost. */
+/** Responses arrive by watch. This poll covers a request that was lost. */
 const LOOK_AGAIN_MS = 60_000;
 /** A signer that has refused is asked again after this time. */
 const ASK_AGAIN_MS = 10 * 60_000;
@@ -24,7 +24,7 @@ const ASK_AGAIN_MS = 10 * 60_000;
 export interface PodKey {
   /** PKCS #8, as PEM. */
   readonly key: string;
-  /** A PKCS #10 request that says nothing but the public key: DER, in base64. */
+  /** A PKCS #10 request that contains only the public key: DER, in base64. */
   readonly request: string;
 }
 
@@ -52,8 +52,8 @@ export interface Credentials {
 /** The certificates of one pod. Calls must not overlap. */
 export interface PodCertificates {
   /**
-   * The newest that holds; asks for another if it is time. Errors: unavailable (no answer yet), forbidden (the signer
-   * has refused), not-found, unsupported, and those of writing.
+   * The newest valid credentials; requests new ones when it is time. Errors: unavailable (no answer yet), forbidden
+   * (the signer has refused), not-found, unsupported, and those of writing.
    */
   readonly credentialsFor: (
     pod: Stored<'Pod'>,

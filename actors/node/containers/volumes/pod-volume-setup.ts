@@ -209,7 +209,7 @@ async function contentOf(
   return token.ok ? ok(Buffer.from(token.value)) : token;
 }
 
-/** False for what never changes. */
+/** False for volumes that never change. */
 async function refresh(
   work: VolumeWork,
   one: HeldPod,

@@ -17,8 +17,8 @@ export interface VolumeUsage {
 
 export interface PodVolumes {
   /**
-   * Creates what the pod's volumes need, if it does not exist yet. May be repeated. Errors are shown in a FailedMount
-   * event (a missing ConfigMap, an unbound claim), and the caller tries again.
+   * Creates what the pod's volumes need, if it does not exist yet. Idempotent. Errors are shown in a FailedMount event
+   * (a missing ConfigMap, an unbound claim), and the caller tries again.
    */
   readonly prepare: (pod: Stored<'Pod'>) => Promise<Result<void>>;
   /**
@@ -30,7 +30,7 @@ export interface PodVolumes {
     container: Container,
     sandbox: PodSandbox,
   ) => Promise<Result<readonly Mount[]>>;
-  /** Removes everything except what outlives pods (claims, hostPath). May be repeated. */
+  /** Removes everything except what outlives pods (claims, hostPath). Idempotent. */
   readonly release: (podUid: string) => Promise<Result<void>>;
   /** For the volumes on disk that are deleted with the pod. */
   readonly usage: (pod: Stored<'Pod'>) => Promise<Result<readonly VolumeUsage[]>>;

@@ -47,9 +47,9 @@ export interface DirectoryUsage {
 }
 
 /**
- * Every call may be repeated; finished work is not done twice. Returned paths are absolute. Errors have messages for
- * people: unavailable (the disk, with its reason), invalid (a path that leads out, a hostPath of another type),
- * not-found, timeout (a disk or server that does not answer; it holds up nobody else).
+ * Every call is idempotent; finished work is not done twice. Returned paths are absolute. Error messages are for users:
+ * unavailable (the disk, with its reason), invalid (a path that escapes, a hostPath of another type), not-found,
+ * timeout (a hung disk or server, which blocks nothing else).
  */
 export interface VolumeDisk {
   readonly makeEmpty: (place: VolumePlace, plan: EmptyPlan) => Promise<Result<string>>;
@@ -63,7 +63,7 @@ export interface VolumeDisk {
     isSecret: boolean,
   ) => Promise<Result<string>>;
   readonly checkHostPath: (path: string, type: HostPathType) => Promise<Result<void>>;
-  /** Gives the files to the group and to the user, each once per pod, also across restarts of the peer. */
+  /** Changes the files' group and user, each once per pod, also across restarts of the peer. */
   readonly openClaim: (
     podUid: string,
     plan: ClaimPlan,

@@ -38,7 +38,7 @@ export interface VolumeSources {
   readonly brought?: Pick<BroughtVolumes, 'planFor'>;
 }
 
-/** The most that ConfigMaps, Secrets and the downward API may come to in the volumes of one pod. */
+/** The limit on the total size of ConfigMaps, Secrets and downward API files in the volumes of one pod. */
 export const POD_FILES_LIMIT_BYTES = 128 * 2 ** 20;
 /** The least that a file takes on disk. */
 const BLOCK_BYTES = 1_024;

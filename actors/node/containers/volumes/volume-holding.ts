@@ -1,4 +1,5 @@
-// Writes down on which volumes this node may write, before it mounts them and after it has unmounted them.
+// Records in each PersistentVolume that this node may write to it, from before it is mounted until after it is
+// unmounted.
 
 import { failed, ok, SkeinError, wait } from '../../../../runtime/index.ts';
 import type { Clock, Result } from '../../../../runtime/index.ts';
@@ -11,9 +12,12 @@ import {
 } from '../../../objects/storage/volume-holders.ts';
 
 export interface VolumeHolding {
-  /** Resolves once the zone knows that this node has the PersistentVolume. Errors say who has it, and what to do. */
+  /**
+   * Resolves once the store records this node as a holder of the PersistentVolume. Errors say which node has it, and
+   * what to do.
+   */
   readonly take: (volume: string) => Promise<Result<void>>;
-  /** This node writes no more to it. */
+  /** Records that this node no longer writes to the volume. */
   readonly letGo: (volume: string) => Promise<Result<void>>;
 }
 
@@ -23,7 +27,7 @@ export interface VolumeHoldingOptions {
   readonly clock: Clock;
 }
 
-/** Others write to the object, too, such as the binder. */
+/** Others, such as the binder, also write to the object, so conflicts are retried. */
 const TRIES = 10;
 const RETRY_MS = 50;
 

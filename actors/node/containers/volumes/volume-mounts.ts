@@ -1,4 +1,4 @@
-// The port to file systems that this machine mounts for volumes, such as directories of servers.
+// The port for file systems that this machine mounts for volumes, such as NFS exports.
 
 import type { Result } from '../../../../runtime/index.ts';
 
@@ -11,12 +11,12 @@ export interface MountedSource {
   readonly options: readonly string[];
 }
 
-/** Both may be repeated, and end within a minute even if a server never answers. */
+/** Both calls are idempotent, and end within a minute even if a server never answers. */
 export interface VolumeMounts {
-  /** Returns the directory. Errors: unsupported (this peer cannot mount such a thing, and why), timeout, unavailable. */
+  /** Returns the mount point. Errors: unsupported (this peer cannot mount this type, and why), timeout, unavailable. */
   readonly mount: (mounted: MountedSource) => Promise<Result<string>>;
   /**
-   * Whoever has files open there keeps them until the server answers again. Nobody else finds them any more.
+   * A lazy unmount: processes with open files keep them until the server answers again, but no new access is possible.
    */
   readonly unmount: (id: string) => Promise<Result<void>>;
 }

@@ -1,4 +1,4 @@
-// Reads the Secrets by which a machine gets at volumes. Pure.
+// Reads the Secrets with the credentials for mounting volumes. Pure.
 
 import type { SecretReference } from 'kubernetes-types/core/v1.d.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
@@ -7,7 +7,7 @@ import type { Stored } from '../../../kinds/kinds.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { closed, isClosed } from '../../../objects/store/sealing/closed-secret.ts';
 
-/** The content of a Secret, which is read for each call and kept nowhere. */
+/** The content of a Secret, which is read for each call and never cached. */
 export function secretsOf(
   view: Pick<ObjectView, 'get'>,
   reference: SecretReference | undefined,

@@ -78,10 +78,6 @@ export function placesOf(
 }
 
 /**
- * The frontend to use while its proxy listener is not open. With no endpoints, the target is the Service's own port on
- * this machine, where nothing listens, so clients are refused at once at every address.
- */
-/**
  * Where connections go while the proxy listener is not open. With no endpoints, that is the Service's own port on this
  * machine, where nothing listens, so clients are refused at once at every address.
  */

@@ -1,4 +1,4 @@
-// Finds and kills the processes of containers by their control groups, without the engine.
+// Finds and kills the processes of containers by their cgroups, without the engine.
 
 import { readdirSync, readFileSync } from 'node:fs';
 
@@ -26,8 +26,8 @@ export function containedProcesses(ids: readonly string[]): readonly number[] {
   return readdirSync('/proc').flatMap((name) => {
     if (!/^\d+$/.test(name)) return [];
     const groups = controlGroups(name);
-    // CRI-O's monitor of a container is in a group with a similar name. It must survive to report how the container
-    // ended.
+    // CRI-O's container monitor (conmon) is in a cgroup with a similar name. It must survive to report how the
+    // container ended.
     const isIn = (id: string): boolean => groups.includes(id) && !groups.includes(`conmon-${id}`);
     return ids.some(isIn) && !isDead(name) ? [Number(name)] : [];
   });

@@ -1,4 +1,4 @@
-// The port to the drivers of devices on this machine.
+// The port for the DRA drivers on this machine.
 
 import type { Result } from '../../../../../runtime/index.ts';
 import type { ClaimRecord, PreparedDevice } from '../claim-records.ts';
@@ -16,5 +16,5 @@ export interface DevicePlugins {
   readonly close: () => void;
 }
 
-/** For a peer that looks for none. */
+/** For a peer that does not look for drivers. */
 export const NO_PLUGINS: DevicePlugins = { find: () => undefined, close: () => undefined };

@@ -1,4 +1,4 @@
-// Speaks with the drivers of devices on this machine.
+// Adapter: discovers and calls the DRA drivers on this machine.
 
 import { failed, ok, SkeinError } from '../../../../../runtime/index.ts';
 import type { Clock, Logger, Result } from '../../../../../runtime/index.ts';

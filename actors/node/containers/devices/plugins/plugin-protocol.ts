@@ -1,5 +1,5 @@
-// The messages between a node and the drivers of its devices, with Kubernetes' names and numbers. Drivers and tests of
-// them use both directions.
+// The gRPC messages between a node and its DRA drivers, with Kubernetes' names and field numbers. Drivers and their
+// tests use both directions.
 
 import protobuf from 'protobufjs/light.js';
 
@@ -97,7 +97,7 @@ interface Messages {
 }
 type MessageName = keyof Messages;
 
-/** By the path of the call: the messages there and back. */
+/** The request and response messages, by the path of the call. */
 export const PLUGIN_CALLS = {
   '/pluginregistration.Registration/GetInfo': ['InfoRequest', 'PluginInfo'],
   '/pluginregistration.Registration/NotifyRegistrationStatus': [
@@ -118,9 +118,9 @@ export type PluginCall = keyof typeof PLUGIN_CALLS;
 export type PluginRequest<C extends PluginCall> = Messages[(typeof PLUGIN_CALLS)[C][0]];
 export type PluginResponse<C extends PluginCall> = Messages[(typeof PLUGIN_CALLS)[C][1]];
 
-/** What a driver of devices says in `PluginInfo.type`. */
+/** The `PluginInfo.type` of DRA drivers. */
 export const DEVICE_DRIVER = 'DRAPlugin';
-/** What it says in `supportedVersions`, if it knows these calls. */
+/** The entry in `supportedVersions` of a driver that supports these calls. */
 export const SPOKEN_VERSION = 'v1.DRAPlugin';
 
 const READING = { longs: Number, defaults: true, arrays: true, objects: true } as const;

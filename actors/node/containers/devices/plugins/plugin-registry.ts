@@ -1,4 +1,4 @@
-// Finds drivers by the sockets that they put into a directory, and registers them as a kubelet does.
+// Kubelet plugin registration: discovers drivers by the sockets that they create in a directory, and registers them.
 //
 //   a new socket --> GetInfo --> opened --> NotifyRegistrationStatus --> it can be asked, until its socket is gone
 
@@ -11,21 +11,21 @@ import { openPluginSocket } from './plugin-socket.ts';
 
 /** How often the directory is read. */
 const READ_MS = 1_000;
-/** One that does not answer holds up the others for so long. */
+/** A driver that does not answer delays the others for this long. */
 const PATIENCE_MS = 5_000;
 
 /** One kind of drivers. Sockets of other kinds are left alone. */
 export interface PluginKind<P> {
-  /** What they say in `PluginInfo.type`. */
+  /** Their `PluginInfo.type`. */
   readonly type: string;
-  /** What the log calls them. */
+  /** Their name in the peer log. */
   readonly what: string;
-  /** Why this node does not speak with it; undefined if it does. */
+  /** Why this node rejects the driver; undefined if it does not. */
   readonly refusalOf: (info: PluginInfo) => string | undefined;
-  /** The driver is told of an error `invalid`. After others, it is asked again. */
+  /** An `invalid` error is reported to the driver. After other errors, registration is retried. */
   readonly open: (name: string, endpoint: string) => Promise<Result<P>>;
   readonly close: (plugin: P) => void;
-  /** Told who is there once all have answered or had time to, and from then on each second. */
+  /** Called with the registered drivers once all have answered or timed out, and then every second. */
   readonly present?: (names: readonly string[]) => Promise<Result<void>>;
 }
 
@@ -36,9 +36,9 @@ export interface PluginRegistry<P> {
 }
 
 interface Known<P> {
-  /** Differs for the socket of the next program with the same name. */
+  /** Identifies the socket file; it differs when a restarted driver reuses the name. */
   readonly socket: string;
-  /** Undefined for a driver of another kind, and while it is asked. */
+  /** Undefined for a driver of another kind, and during registration. */
   readonly registered?: { readonly driver: string; readonly plugin: P };
 }
 
@@ -65,7 +65,7 @@ export function openPluginRegistry<P>(
     if (isClosed || known.get(name)?.socket !== socket) {
       if (found.ok && found.value !== undefined) kind.close(found.value.plugin);
     } else if (!found.ok) {
-      // Its socket may be older than the program behind it, so it is asked again.
+      // The socket may exist before the program behind it is ready, so registration is retried.
       known.delete(name);
       log.debug('a driver did not register', { socket: name, why: found.error.message });
     } else if (found.value !== undefined) {
@@ -106,7 +106,7 @@ export function openPluginRegistry<P>(
   };
 }
 
-/** What tells each socket from an earlier one, by name. */
+/** The identity of each socket, by name, to tell it from an earlier one. */
 async function socketsIn(directory: string): Promise<ReadonlyMap<string, string>> {
   const found = new Map<string, string>();
   for (const name of await readdir(directory).catch((): string[] => [])) {

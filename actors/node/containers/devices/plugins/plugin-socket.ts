@@ -1,4 +1,4 @@
-// Calls a driver over its unix socket. Every call has a time limit.
+// Calls a DRA driver over its unix socket. Every call has a timeout.
 
 import { Client, credentials } from '@grpc/grpc-js';
 import { asSkeinError, failed, ok, SkeinError } from '../../../../../runtime/index.ts';
@@ -14,7 +14,7 @@ export interface PluginSocket {
   readonly close: () => void;
 }
 
-/** To prepare a device may take a while, as for one that must be reset. */
+/** Preparing a device may take a while, for example if it must be reset. */
 const ANSWER_LIMIT_MS = 45_000;
 const RECONNECT_MS = { first: 50, most: 1_000 } as const;
 

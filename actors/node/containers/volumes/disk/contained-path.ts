@@ -11,10 +11,10 @@ import { SkeinError } from '../../../../../runtime/index.ts';
 const O_PATH = 0o10000000;
 const STEP = O_PATH | constants.O_NOFOLLOW;
 
-/** An open place in a volume; `path` is where it was found. */
+/** An open location in a volume; `path` is where it was found. */
 export interface ContainedPath {
   readonly path: string;
-  /** A path that leads exactly to the checked place, from any process; undefined when the system has none. */
+  /** A path that resolves to exactly the checked location, from any process; undefined when the system has none. */
   readonly fixed: string | undefined;
   readonly close: () => Promise<void>;
 }

@@ -1,4 +1,4 @@
-// Finds the file system of a device, and makes one if the device is surely empty.
+// Detects the file system of a device, and formats the device only if it is certainly empty.
 
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -9,10 +9,10 @@ import { runWithin } from './limited-program.ts';
 
 const LOOK_LIMIT_MS = 10_000;
 const FORMAT_LIMIT_MS = 45_000;
-/** What blkid ends with if it finds nothing, but also if it cannot read. */
+/** The exit code of blkid if it finds nothing, but also if it cannot read the device. */
 const NOTHING_FOUND = 2;
 
-/** Without handing each block back to the server first, which takes minutes on large disks. */
+/** Without discarding all blocks first, which takes minutes on large network disks. */
 const EXT = ['-F', '-m', '0', '-E', 'nodiscard'];
 const FORMAT_WORDS = new Map([
   ['ext2', EXT],
@@ -46,7 +46,7 @@ export async function fileSystemOn(
   return made.ok ? ok(forEmpty) : made;
 }
 
-/** Undefined if blkid sees nothing. What is no file system, such as a table of partitions, is an error. */
+/** Undefined if blkid finds nothing. Any other signature than a file system, such as a partition table, is an error. */
 async function signatureOf(path: string): Promise<Result<string | undefined>> {
   const said = await runWithin(LOOK_LIMIT_MS, 'blkid', ['--probe', '--output', 'export', path]);
   if (!said.ok) return said.error.details['exitCode'] === NOTHING_FOUND ? ok(undefined) : said;
@@ -57,7 +57,7 @@ async function signatureOf(path: string): Promise<Result<string | undefined>> {
   return refuse(`the disk holds ${what} and no file system: empty it, or use volumeMode Block`);
 }
 
-/** Looks at bytes that were surely read. Otherwise a server that fails for a moment would have its data formatted away. */
+/** Inspects bytes that were certainly read. Otherwise a brief server failure could get a disk with data formatted. */
 async function signatureAtStart(device: string): Promise<Result<string | undefined>> {
   const directory = await mkdtemp(join(tmpdir(), 'skein-disk-'));
   try {

@@ -1,4 +1,4 @@
-// The work in volumes that pods have files in. Whether the peer does it itself or another process is decided in file-worker.ts.
+// File operations inside volumes. file-worker.ts decides whether the peer or a helper process runs them.
 
 import type { Stats } from 'node:fs';
 import { mkdir, stat, writeFile } from 'node:fs/promises';
@@ -14,7 +14,7 @@ import type { SubPathWish } from './sub-path.ts';
 export type FileTask =
   /** Returns the path for the container. */
   | ({ readonly type: 'sub-path' } & SubPathWish)
-  /** Gives what is in the volume to a pod. Error: not-found. */
+  /** Makes a pod the owner of the volume's content. Error: not-found. */
   | {
       readonly type: 'claim';
       readonly path: string;

@@ -1,4 +1,4 @@
-// Works in volumes without being held up by a disk or server that does not answer.
+// Runs file operations in volumes without blocking on a hung disk or server.
 //
 // Such a call never ends, and takes one of the few threads with which this process reads files. So whatever lies on a
 // file system of its own is left to another process, which is given up when it says nothing for too long.
@@ -21,13 +21,13 @@ export interface DistantFailure {
 /** Returns what the task returns, and throws what it throws, or `timeout`. */
 export type FileWorker = (task: FileTask) => Promise<string>;
 
-/** `home` is where this peer has its own files. If that disk does not answer, nothing here helps. */
+/** `home` is where this peer has its own files. If that disk hangs, nothing here helps. */
 export function createFileWorker(
   home: string,
   patienceMs: number,
   run: typeof runWithin = runWithin,
 ): FileWorker {
-  /** How many processes were given up at a mount and are still there: some cannot be killed while they wait. */
+  /** How many abandoned helper processes are still blocked at each mount; some cannot be killed while they wait. */
   const left = new Map<string, number>();
   const count = (mount: string, change: number): void => {
     const now = (left.get(mount) ?? 0) + change;
@@ -38,7 +38,7 @@ export function createFileWorker(
     const path = task.type === 'sub-path' ? join(task.root, task.subPath) : task.path;
     const mount = await distantMount(path, home);
     if (mount === undefined) return doFileTask(task);
-    // Another process would only wait beside them.
+    // Another process would only block as well.
     if (left.has(mount)) throw silent(mount);
     let [hasEnded, isLeft] = [false, false];
     const words = [packageProgram(PROGRAM), JSON.stringify(task)];

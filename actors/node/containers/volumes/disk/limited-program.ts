@@ -1,4 +1,4 @@
-// Runs a program of this machine and waits for it only so long, or as long as it goes on saying something.
+// Runs a program with a timeout, which is either fixed or restarted whenever the program prints something.
 //
 // One that waits for a server or a disk cannot always be killed. It is left alone then, and holds up nobody here.
 
@@ -6,15 +6,15 @@ import { spawn } from 'node:child_process';
 import { failed, ok, SkeinError } from '../../../../../runtime/index.ts';
 import type { Result } from '../../../../../runtime/index.ts';
 
-/** How much of what it says is kept. */
+/** How much of its output is retained. */
 const OUTPUT_LIMIT = 16 * 1_024;
 
-/** Not every user has those for administration in PATH, and not every peer is started with a PATH. */
+/** Not every user has the sbin directories in PATH, and not every peer is started with a PATH. */
 const SYSTEM_PLACES = '/usr/local/sbin:/usr/sbin:/sbin:/usr/bin:/bin';
 
 /**
- * Returns its output. Errors: not-found (no such program), timeout, and unavailable with what it said and `exitCode` in
- * the details. `ended` is called once the process is gone, which may be long after a timeout.
+ * Returns the program's output. Errors: not-found (no such program), timeout, and unavailable with its output and
+ * `exitCode` in the details. `ended` is called once the process is gone, which may be long after a timeout.
  */
 export function runWithin(
   limitMs: number,
@@ -24,7 +24,7 @@ export function runWithin(
 ): Promise<Result<string>> {
   return new Promise((resolve) => {
     const child = spawn(program, words, {
-      // In a group of its own, so that its helpers end with it.
+      // In its own process group, so that its children are killed with it.
       detached: true,
       stdio: ['ignore', 'pipe', 'pipe'],
       env: { PATH: [process.env['PATH'], SYSTEM_PLACES].filter(Boolean).join(':'), LC_ALL: 'C' },

@@ -1,4 +1,4 @@
-// Mounts that this peer makes for pods: tmpfs, and single paths bound in place. Linux, as root.
+// Reads the mount table, and makes this peer's mounts for pods: tmpfs and bind mounts. Linux, as root.
 
 import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
@@ -21,7 +21,7 @@ let lastRead: Promise<unknown> = Promise.resolve();
 let nextRead: Promise<readonly MountPoint[]> | undefined;
 
 /**
- * All that this process sees, in the order in which they were mounted. None on other systems than Linux.
+ * All mounts that this process sees, in the order in which they were mounted. Empty on systems other than Linux.
  *
  * The kernel lets nobody read while anybody mounts, which takes seconds where many containers start on a busy machine.
  * So one thread waits for it, and all who ask meanwhile share the next read.

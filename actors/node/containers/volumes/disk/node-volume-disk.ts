@@ -36,7 +36,7 @@ export interface NodeVolumeDiskOptions {
   readonly reserved?: readonly string[];
   /** Whether the engine mounts volumes: then each subPath has a mount of its own. */
   readonly isMounted: boolean;
-  /** How long a disk or server of a volume may say nothing. Default: 30 s. */
+  /** How long a volume's disk or server may be unresponsive. Default: 30 s. */
   readonly patienceMs?: number;
   readonly log: Logger;
 }

@@ -1,4 +1,4 @@
-// Mounts file systems for volumes by mount(8), in a directory for each.
+// Adapter: mounts file systems for volumes with mount(8), each in its own directory.
 //
 // The peer itself never looks into these directories, because a server that does not answer holds up whoever does.
 
@@ -29,7 +29,7 @@ export const createNodeVolumeMounts = (directory: string, log: Logger): VolumeMo
         return failed(asSkeinError(error));
       }
       const said = options.filter((option) => option !== '').join();
-      // Whoever may create pods chooses the source, and must not choose options of mount(8).
+      // Anyone who may create pods chooses the source, and must not be able to inject options of mount(8).
       const words = ['-t', type, ...(said === '' ? [] : ['-o', said]), '--', source, path];
       const mounted = await runWithin(MOUNT_LIMIT_MS, 'mount', words);
       return mounted.ok ? ok(path) : mounted;

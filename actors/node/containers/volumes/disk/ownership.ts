@@ -1,4 +1,4 @@
-// Gives a volume's files to a pod's group or user.
+// Changes the ownership of a volume's files to a pod's group (`fsGroup`) or user.
 //
 // Links are never followed, and no file below a directory is changed while pods could replace it.
 

@@ -1,12 +1,12 @@
-// Does one task in a volume whose disk or server may not answer, as a process that the peer need not wait for.
-// Started as `distant-files.js TASK`, with the task as JSON.
+// The helper process that runs one file task in a volume whose disk or server may hang, so that the peer need not
+// block. Started as `distant-files.js TASK`, with the task as JSON.
 
 import { asSkeinError } from '../../../../../runtime/index.ts';
 import { doFileTask } from './file-task.ts';
 import type { FileTask } from './file-task.ts';
 import type { DistantFailure } from './file-worker.ts';
 
-/** Whoever waits for this process knows by these words that it goes on. */
+/** The interval of the heartbeat that tells the waiting peer that this process is making progress. */
 const TELL_MS = 1_000;
 let toldMs = performance.now();
 

@@ -1,11 +1,11 @@
-// Tells which paths lie on file systems that may not answer, without looking into any of these.
+// Finds out which paths are on file systems that may hang, without accessing any of those file systems.
 
 import { readlinkSync } from 'node:fs';
 import { join, sep } from 'node:path';
 import { readMounts } from './mount-table.ts';
 import type { MountPoint } from './mount-table.ts';
 
-/** They are in memory, or made up by the kernel. */
+/** File system types that are in memory, or synthesised by the kernel. */
 const AT_HAND = new Set([
   'cgroup',
   'cgroup2',
@@ -21,7 +21,7 @@ const LINKS_LIMIT = 40;
 const mountAt = (mounts: readonly MountPoint[], path: string): MountPoint | undefined =>
   mounts
     .filter(({ target }) => target === '/' || path === target || path.startsWith(`${target}${sep}`))
-    // Of two on the same directory, the later one is seen.
+    // Of two mounts on the same directory, the later one is visible.
     .reduce<MountPoint | undefined>(
       (deepest, one) => (one.target.length >= (deepest?.target.length ?? 0) ? one : deepest),
       undefined,
@@ -45,7 +45,7 @@ export async function distantMount(path: string, home: string): Promise<string |
     }
     const link = linkAt(next);
     if (link === undefined) at = next;
-    // Whoever opens such a path gets an error.
+    // Opening such a path fails anyway.
     else if (++links > LINKS_LIMIT) return undefined;
     else {
       names.unshift(...link.split(sep));

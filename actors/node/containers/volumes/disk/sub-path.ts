@@ -1,4 +1,4 @@
-// Finds a subPath in a volume, and mounts it at a place of the pod's own where engines can mount.
+// Resolves a subPath in a volume and, for engines that mount volumes, bind-mounts it under the pod's own directory.
 
 import type { Stats } from 'node:fs';
 import { lstat, mkdir, rm, stat, writeFile } from 'node:fs/promises';

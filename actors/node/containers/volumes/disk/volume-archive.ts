@@ -1,4 +1,5 @@
-// Packs the files of a volume into one stream, and unpacks them. The machine's `tar` does it, so a disk that does not answer holds up nobody else.
+// Streams the files of a volume to and from a tar archive. The machine's `tar` does the work, so a hung disk blocks
+// nothing else.
 
 import { spawn } from 'node:child_process';
 import { PassThrough } from 'node:stream';
@@ -8,16 +9,16 @@ import type { Result } from '../../../../../runtime/index.ts';
 import { spawnUnprotected } from '../../../../objects/containers/processes/peer-protection.ts';
 
 const COMPLAINT_LIMIT = 4_096;
-/** Whoever fills a volume and says nothing for so long has gone. */
+/** A client that fills a volume and sends nothing for this long is considered gone. */
 const SILENCE_MS = 120_000;
 /**
- * `tar` ends with 1 where files change while it reads them. That is to be expected where pods write. On some machines, it
- * does the same where files cannot be read.
+ * `tar` exits with 1 if files change while it reads them, which is expected while pods write. On some machines it also
+ * does so if files cannot be read.
  */
 const CHANGED = 1;
 const CHANGES = /: (file (changed|removed|shrank) |socket ignored)/i;
 
-/** A last line without an end was cut off here. */
+/** A last line without a line feed was truncated here. */
 const tellsOfChanges = (complaint: string): boolean =>
   complaint
     .slice(0, complaint.lastIndexOf('\n'))
@@ -52,7 +53,7 @@ const startTar = (words: readonly string[]) => {
   return { child, ended, kill };
 };
 
-/** The stream fails where files cannot be read. Users are kept as numbers. */
+/** The stream fails if files cannot be read. Owners are stored as numeric ids. */
 export function packVolume(path: string): Readable {
   const { child, ended, kill } = startTar(['--numeric-owner', '-C', path, '-cf', '-', '.']);
   child.stdin.end();
@@ -63,15 +64,15 @@ export function packVolume(path: string): Readable {
   return packed;
 }
 
-/** A volume that is being filled, piece by piece. */
+/** A volume that is being filled, chunk by chunk. */
 export interface VolumeFilling {
-  /** How much it has taken. */
+  /** The bytes received so far. */
   readonly hereBytes: () => number;
   readonly add: (bytes: Uint8Array) => Promise<void>;
   readonly finish: () => Promise<Result<unknown>>;
 }
 
-/** `ended` is called once it is over, whatever came of it. */
+/** `over` is called once the filling has ended, whatever the outcome. */
 export function fillVolume(path: string, over: () => void): VolumeFilling {
   const { child, ended, kill } = startTar(['--numeric-owner', '-C', path, '-xpf', '-']);
   let hereBytes = 0;

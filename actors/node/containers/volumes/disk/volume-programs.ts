@@ -1,4 +1,4 @@
-// Whether this machine has what types of volumes need.
+// Checks that this machine has the helper programs that each volume type needs.
 
 import { existsSync } from 'node:fs';
 import { unmountableTypes, VOLUME_PACKAGES } from '../../../../objects/storage/volume-packages.ts';
