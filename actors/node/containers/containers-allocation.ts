@@ -1,6 +1,6 @@
 // Releases the node's allocation for pods that were deleted without its involvement, once nothing of them runs here.
 //
-// Controllers delete a pod at once if it gets no time to end, and leave its node's record as it is.
+// Controllers delete a pod at once if its grace period is zero, and leave its node's allocation record unchanged.
 
 import type { Result } from '../../../runtime/index.ts';
 import { allocationKey, readAllocation } from '../../objects/scheduling/allocation.ts';

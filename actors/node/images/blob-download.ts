@@ -1,9 +1,9 @@
 // Downloads one blob, trying one source after another, and streams it to all readers as it arrives.
 //
 //   source --> file, hash --> readers
-//      \-- breaks off: goes on from there, with the next source if need be
+//      \-- fails midway: resumes at that offset, from the next source if necessary
 //
-// The last piece is held back until the hash is right. So nobody takes wrong bytes for the blob.
+// The last chunk is withheld until the hash is verified, so no reader mistakes corrupt bytes for the whole blob.
 
 import { createHash } from 'node:crypto';
 import { asSkeinError, failed, ok, SkeinError } from '../../../runtime/index.ts';

@@ -1,6 +1,6 @@
 // The peer-to-peer blob transfer protocol: a request, a line of JSON as the response, then the bytes.
 //
-//   asks: digest, offset  -->  {"sizeBytes":…}\n bytes …        one byte back for each piece that was taken
+//   request: digest, offset  -->  {"sizeBytes":…}\n bytes …        the receiver acknowledges each chunk with one byte
 
 import type { Duplex } from 'node:stream';
 import { z } from 'zod';

@@ -1,7 +1,7 @@
 // The order of sources from which a peer requests a blob. Pure.
 //
-//   who has the image --> the peer whose turn it is to fetch, and a second one --> the registry, from here
-//   while the registry is away: who has the image --> everybody else
+//   peers that have the image --> the peer assigned to fetch this blob, and a second one --> the registry, directly
+//   while the registry is unreachable: peers that have the image --> all other peers
 
 import { createHash } from 'node:crypto';
 

@@ -1,7 +1,7 @@
 // A delay-based congestion window for blob transfers: fills the link without building a queue that would delay other
 // traffic. Pure.
 //
-//   answers come as fast as ever --> a little more        answers come late --> half
+//   acknowledgements arrive as fast as ever --> grow a little        acknowledgements are late --> halve
 
 /** The queueing delay that a transfer may add to other traffic. */
 const DELAY_MS = 40;

@@ -1,6 +1,6 @@
 // Adapter: an OCI registry client over HTTPS, or over HTTP if a mirror's URL says so.
 //
-//   question -> 401, who gives tokens -> token, with or without credentials -> question again
+//   request -> 401 that names the token service -> token, with or without credentials -> request again
 
 import { createHash } from 'node:crypto';
 import { asSkeinError, failed, ok, SkeinError } from '../../../runtime/index.ts';

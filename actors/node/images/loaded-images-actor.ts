@@ -1,7 +1,7 @@
 // The actor that replicates loaded images to two peers: fetches the blobs that this peer should store, and deletes
 // unused ones.
 //
-//   a look each minute, or when images come and go --> get one blob after the other --> look again
+//   reconcile each minute, or when images are added or removed --> fetch blobs one by one --> reconcile again
 
 import { asSkeinError, unreachable } from '../../../runtime/index.ts';
 import type { Actor, Context, Result, SkeinError } from '../../../runtime/index.ts';

@@ -1,12 +1,12 @@
 // Peer-to-peer image pulls: wraps the engine's image store so that images come from other peers where possible.
 //
-//   pull --> the registry says which digest it is, and whether this pod may have it
-//              \--> the engine asks this peer for that digest --> other peers, or the one that fetches it
-//        --> somebody loaded it: other peers keep it, and no registry is asked
-//        --> the registry is away: the digest that the zone knows, if it was open to this pod before
-//        --> this machine configures its own server or credentials for the registry: the engine pulls alone
+//   pull --> the registry resolves the digest, and decides whether this pod may have the image
+//              \--> the engine pulls that digest from this peer --> other peers, or the peer assigned to fetch it
+//        --> a user loaded the image: other peers store it, and no registry is contacted
+//        --> the registry is unreachable: the digest that the zone recorded, if this pod had access before
+//        --> this machine configures its own server or credentials for the registry: the engine pulls directly
 //
-// Whatever does not work this way, the engine does alone, as it would without other peers.
+// If this fails, the engine pulls directly, as it would without other peers.
 
 import { createSingleFlight, failed, ok, SkeinError, wait } from '../../../runtime/index.ts';
 import type { Clock, Logger, Result } from '../../../runtime/index.ts';

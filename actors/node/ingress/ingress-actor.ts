@@ -2,7 +2,7 @@
 // on its Node.
 //
 //   Ingress, class, Service, Secret --> routes --+
-//   slice, member, way to a pod -----> servers --+--> site --> proxy --done--> standing; what is refused is left out
+//   slice, member, path to a pod ----> servers --+--> site --> proxy --done--> status; rejected parts are left out
 
 import type { Mesh } from '../../../mesh/index.ts';
 import { unreachable } from '../../../runtime/index.ts';

@@ -1,8 +1,8 @@
 // The proxy's configuration for TCP and TLS streams, which are routed by SNI or by the port alone. Pure.
 //
-//   port --passed--> pod                                TLS goes on as it came
-//     |---opened--> own socket, where TLS ends --> pod
-//     '---the rest--> own socket of the web part        if the port has HTTPS, too
+//   port --passthrough--> pod                           TLS is forwarded unchanged
+//     |---terminated--> internal socket that terminates TLS --> pod
+//     '---all others--> internal socket of the HTTP frontend      if the port also serves HTTPS
 
 import type { Door, HostPlace, StreamRoute } from '../../objects/ingress/http-routes.ts';
 import { quoted } from './proxy-lines.ts';

@@ -1,6 +1,6 @@
 // Plans an update of the running proxy: by runtime API commands where possible, otherwise by a reload. Pure.
 //
-//   what it runs + what it shall serve --updateOf--> commands, or none when it has to load anew; what it runs then
+//   running site + desired site --updateOf--> commands, or none if a reload is needed; and the new running site
 
 import { mapFile } from './proxy-lines.ts';
 import { certificateFile } from './proxy-site.ts';

@@ -1,8 +1,8 @@
 // The actor that manages this peer's pod log archive: records which pod each log belongs to, stores Events, and
 // schedules compression.
 //
-//   a log arrives --> much waits --> packed at once
-//                 `-> little waits --> packed in ten minutes, with what comes until then
+//   a log arrives --> the inbox is large --> compressed at once
+//                 `-> the inbox is small --> compressed in ten minutes, with whatever arrives until then
 
 import type { Mesh } from '../../../mesh/index.ts';
 import { unreachable } from '../../../runtime/index.ts';

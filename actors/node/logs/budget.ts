@@ -1,6 +1,6 @@
 // Decides which pod logs to evict when the archive exceeds its budget. Pure.
 //
-// The largest namespace gives first, in it the largest workload, and of that the oldest file. So neither a chatty
+// Eviction starts with the largest namespace, its largest workload, and that workload's oldest file. So neither a noisy
 // workload nor a namespace with many workloads can push out the history of others.
 
 export interface HeldPiece {

@@ -1,6 +1,6 @@
 // Finds the lines of a block that match a query. Pure.
 //
-//   the longest text leads: only where it stands is a line looked at as a whole
+// The block is scanned for the longest text first, and only the lines that contain it are tested in full.
 
 import { userPattern } from '../../values/user-pattern.ts';
 import type { LogQuestion } from './peer-query.ts';

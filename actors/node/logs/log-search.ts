@@ -1,7 +1,7 @@
 // Distributed log search: queries all peers over the mesh, and serves their queries to this peer.
 //
-//   each node is asked --answers--> merged by time
-//                         `--silent--> who has copies of its logs is asked instead
+//   each node is queried --responds--> merged by time
+//                           `--unreachable--> the holders of its log replicas are queried instead
 
 import type { Duplex } from 'node:stream';
 import { pipeline } from 'node:stream/promises';

@@ -1,7 +1,7 @@
 // Adapter: runs log workers, separate processes that compress and search logs so that the peer is not slowed down.
 //
-//   none --asked--> busy --answered--> idle --asked--> busy
-//                    `-- nobody waits for the answer --> killed     idle --unused for a minute--> ended
+//   none --task--> busy --done--> idle --task--> busy
+//                   `-- the caller has gone --> killed        idle --unused for a minute--> stopped
 
 import { spawn } from 'node:child_process';
 import type { ChildProcessByStdio } from 'node:child_process';

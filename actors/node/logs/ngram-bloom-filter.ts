@@ -1,6 +1,6 @@
 // A Bloom filter over 4-grams, which lets a search skip compressed blocks that cannot match. Pure.
 //
-// Each four letters that follow each other set one bit, whatever their case.
+// Every four consecutive bytes set one bit, ignoring case.
 
 /** 1.6 % of a full block. */
 const FILTER_LIMIT_BYTES = 4096;

@@ -1,8 +1,8 @@
 // The file names of log segments in the archive, which encode the log and its time range. Pure.
 //
 //   UID_CONTAINER_ATTEMPT.NUMBER.ENDED              as its writer left it
-//   UID_CONTAINER_ATTEMPT.NUMBER.ENDED.BEGUN.gz     packed; times are in milliseconds
-//   UID_CONTAINER_ATTEMPT.NUMBER.BEGIN.AFTER        among copies: see replicas/disk/growing-files.ts
+//   UID_CONTAINER_ATTEMPT.NUMBER.ENDED.BEGUN.gz     compressed; times are in milliseconds
+//   UID_CONTAINER_ATTEMPT.NUMBER.BEGIN.AFTER        in a replica: see replicas/disk/growing-files.ts
 
 export interface PieceName {
   /** The pod's uid, the container and its attempt. */

@@ -1,6 +1,6 @@
 // Builds the routes from a Service's ports to its endpoints, one Service at a time, and finds which routes changed.
 //
-//   Service + slices + outlook --routesOf--> its routes --put--> the changed routes, one for each port
+//   Service + slices + endpoint health --routesOf--> its routes --put--> the changed routes, one for each port
 
 import { API_SERVICE } from '../../objects/routing/cluster-addresses.ts';
 import { canonicalAddress, widestRanges } from '../../values/cidr.ts';

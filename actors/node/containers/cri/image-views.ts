@@ -1,6 +1,6 @@
 // Mounts containerd's images as read-only directories, for pods with image volumes.
 //
-//   DIRECTORY/POD/IMAGE   is a mount of a view: a snapshot of containerd that lends the image's layers and copies nothing
+//   DIRECTORY/POD/IMAGE   is a mount of a view: a read-only containerd snapshot that shares the image's layers
 //
 // A view keeps its layers even if the image is removed. Its directory is made before it and removed after it, so a peer
 // that starts again finds all views by their directories.

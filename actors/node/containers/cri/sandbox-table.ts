@@ -1,7 +1,7 @@
 // A cached table of this peer's pod sandboxes in an engine.
 //
-//   ready --ended, or no longer known to the engine: told--> lost --stopped here--> stopped
-//     `------------------ about to be stopped here: not told --^
+//   ready --ended, or no longer known to the engine: reported--> lost --stopped here--> stopped
+//     `------------------ about to be stopped here: not reported --^
 //
 // The engine reports a crashed sandbox in the same way as a removed one. So only sandboxes that this peer stopped count
 // as stopped, and are forgotten once the engine no longer lists them. All others are stopped again, which does no harm.

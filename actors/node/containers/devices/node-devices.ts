@@ -1,7 +1,7 @@
 // Dynamic resource allocation (DRA) on this node: tracks which ResourceClaims are prepared, and which pods use them.
 //
-//   prepare --> written down --> each driver prepares --> written down with the CDI names
-//   release --> no pod left? --> each driver takes back --> forgotten
+//   prepare --> recorded --> each driver prepares --> recorded with the CDI names
+//   release --> no pod left? --> each driver unprepares --> record deleted
 
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Logger, Result } from '../../../../runtime/index.ts';

@@ -2,8 +2,8 @@
 //
 //   keeper --the deadline and the process groups, sent at each change--> its standby shell
 //   keeper killed --> the shell starts the next keeper, and tells it the deadline
-//     the next keeper has a fuse of its own --> it ends the old shell
-//     the deadline comes first              --> the old shell kills the groups
+//     the next keeper has its own watchdog --> it ends the old shell
+//     the deadline comes first             --> the old shell kills the groups
 
 import { existsSync, rmSync } from 'node:fs';
 import type { ProcessIdentity } from './keeper-protocol.ts';

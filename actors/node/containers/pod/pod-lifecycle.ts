@@ -1,8 +1,8 @@
 // Decides the next actions for a pod: which containers to start or stop, and in which order. Pure; pod-actor.ts acts.
 //
 //   start          init containers and sidecars in order, then all main containers; ephemeral ones at any time
-//   end            all preStop hooks at once; once no connections are led to the pod any more, the signal to all but
-//                  sidecars, then to these in reverse order; then the sandbox
+//   end            all preStop hooks at once; once Services no longer route to the pod, the signal to all but
+//                  sidecars, then to the sidecars in reverse order; then the sandbox
 //   lost sandbox   ends the pod's containers as above, then creates another sandbox and starts again
 
 import { unreachable } from '../../../../runtime/index.ts';

@@ -1,6 +1,6 @@
 // Decides whether an in-place pod resize is feasible, and shows its progress in the pod's conditions. Pure.
 //
-//   asked for --> fits --> promised by the node's record --> changed
+//   requested --> fits --> reserved in the node's allocation record --> containers resized
 //             --> Deferred, until others leave
 //             --> Infeasible: the node is too small
 

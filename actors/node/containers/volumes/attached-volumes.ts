@@ -1,7 +1,7 @@
 // Tracks the volumes that are attached to this machine, and the pods that use them.
 //
-//   pod asks --> written down --> brought --> opened for the pod
-//   pod ends --> closed --> no pod left? --> taken away --> forgotten
+//   pod needs it --> recorded --> attached --> opened for the pod
+//   pod ends --> closed --> no pod left? --> detached --> record deleted
 
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';

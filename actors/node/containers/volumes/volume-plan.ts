@@ -4,7 +4,7 @@
 //   files    ConfigMaps, Secrets, tokens and downward API fields as files, all replaced at once when they change
 //   host     a hostPath, checked but not changed
 //   claim    a directory that outlives the pod
-//   brought  what this machine must bring first, such as a directory of a server
+//   brought  a volume that this machine must attach first, such as an NFS export
 
 import type { Volume } from 'kubernetes-types/core/v1.d.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';

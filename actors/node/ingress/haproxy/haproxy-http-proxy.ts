@@ -1,7 +1,7 @@
 // Adapter: runs HAProxy as this machine's HTTP proxy. Writes its files, starts it, and applies changes while it runs.
 //
 //   site --updateOf--> commands -----------------------------------> files for the next start
-//                 └--> files --checked--> started, or loaded anew by the process that keeps the others
+//                 └--> files --checked--> started, or reloaded by the master process
 
 import {
   chmod,

@@ -1,8 +1,8 @@
 // The actor that replicates this machine's pod logs to another peer within seconds.
 //
-//   look --nothing new--> wait --> look        nothing is sent while nothing is written
-//     `--new lines--> batches --> look again soon while there is more
-//     `--the other peer is away--> wait for its return, then choose another
+//   poll --nothing new--> wait --> poll        nothing is sent while nothing is written
+//     `--new lines--> batches --> poll again soon while there is more
+//     `--the holder is down--> wait for its return, then choose another
 
 import type { Mesh } from '../../../../mesh/index.ts';
 import { formatAddress, SkeinError } from '../../../../runtime/index.ts';

@@ -1,7 +1,7 @@
 // The format of compressed logs: blocks of lines, each its own gzip member, so that `zcat` can read the file and Skein
 // can seek to any block.
 //
-//   gzip header │ extra field: version, length, times, filter │ packed lines │ gzip trailer      and so on
+//   gzip header │ extra field: version, length, times, Bloom filter │ compressed lines │ gzip trailer      and so on
 
 import { readSync } from 'node:fs';
 import { gunzipSync, gzipSync } from 'node:zlib';

@@ -1,9 +1,9 @@
 // Compresses the log files in the archive's inbox, safely against crashes.
 //
-//   inbox/X --packed as packed/.X.PID.part--> synced --renamed to packed/X.BEGUN.gz--> inbox/X deleted
+//   inbox/X --compressed to packed/.X.PID.part--> synced --renamed to packed/X.BEGUN.gz--> inbox/X deleted
 //
-// After a crash at any point, either the file in the inbox counts or the whole packed one. The packer of a peer that was
-// killed may still be at work beside that of the next one, so each writes into files of its own.
+// After a crash at any point, either the file in the inbox or the complete compressed file is used. The worker of a
+// killed peer may still be running beside that of the next run, so each writes to its own temporary files.
 
 import {
   closeSync,

@@ -1,6 +1,6 @@
 // The log worker: a small process that a peer starts to compress or search logs, and stops when it is idle.
 //
-//   one task a line --> the documents of its answer, one a line --> {"done":true}
+//   one task per line --> the documents of its response, one per line --> {"done":true}
 
 import { writeSync } from 'node:fs';
 import { jsonLines } from '../../../objects/logs/json-lines.ts';

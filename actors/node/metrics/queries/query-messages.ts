@@ -1,6 +1,6 @@
 // The messages of metrics queries between peers, and the encoding of their results. Pure.
 //
-//   asker: a question --> answers, a few series at a time --> `end`, or `refused` with what the asker can do
+//   a query --> results, a few series at a time --> `end`, or `refused` with advice for the caller
 
 import { z } from 'zod';
 import { FOLDS } from '../../../promql/leaf.ts';

@@ -1,7 +1,7 @@
 // Parses a scrape response in Prometheus' text format or OpenMetrics. Pure.
 //
-// A target says the same series in the same order each time. So each line is first compared with the one that is expected
-// there, and labels are read only once in the life of a series.
+// A target exports the same series in the same order each time. So each line is first compared with the series that
+// is expected there, and labels are parsed only once in the life of a series.
 
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';

@@ -3,7 +3,7 @@
 //
 //   <length> <checksum> [when, new tables, new series, which values changed, their values]   one record for each row
 //
-// A journal begins with a new head, so its first record has everything. A record that was cut off ends it.
+// A journal begins with a new head, so its first record has everything. Replay stops at a truncated record.
 
 import { crc32c } from '../../../../consensus/index.ts';
 import { pack, unpack } from '../../../../runtime/index.ts';

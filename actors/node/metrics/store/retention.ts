@@ -1,6 +1,6 @@
 // Metrics retention: names the series files, and decides which to delete or downsample. Pure.
 //
-// Their age is the time that newer files cover, and not what a clock says: a clock that jumps must not delete anything.
+// A file's age is the time that newer files cover, not what the clock says: a clock jump must not delete anything.
 
 /** Raw series, or downsampled ones (`outline`): the mean, minimum and maximum of each ten minutes. */
 export type FileKind = 'series' | 'outline';

@@ -5,7 +5,7 @@
 //   index                             when each row was, tables, names and where their series are
 //   end                               length and checksum of the index, level, mark
 //
-// A question for one metric reads the index, the list of its series, and their columns.
+// A query for one metric reads the index, the list of its series, and their columns.
 
 import { crc32c } from '../../../../consensus/index.ts';
 import { pack, SkeinError, unpack } from '../../../../runtime/index.ts';

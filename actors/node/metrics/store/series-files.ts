@@ -3,7 +3,7 @@
 //   journal-00000007   the rows of a head, until its file is on the disk
 //   00000007_FROM_UNTIL.series
 //
-// A journal whose file is there was only not deleted in time.
+// If a journal's sealed file exists, the journal is a leftover that was not deleted in time.
 
 import type { Disk, DiskFile } from '../../../../consensus/index.ts';
 

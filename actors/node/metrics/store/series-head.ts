@@ -2,7 +2,7 @@
 //
 //                     12:00:00   12:00:30   12:01:00
 //   up                    1          1          1
-//   sent{to="a"}         17         18          -      said nothing in this turn: it has ended, or its target is away
+//   sent{to="a"}         17         18          -      missing in this cycle: it has ended, or its target is down
 //   sent{to="b"}                     1          4      new in the second row
 
 import { NO_VALUE } from '../../../promql/leaf.ts';

@@ -1,11 +1,11 @@
 // One peer's time series database: the newest samples are in memory and in a journal, and older ones in files of two
 // hours each.
 //
-//   a row --> head, journal --> two hours, or much --> file --> a day of files --> outline
-//                                 `-> a new head             `-> too old or too much: deleted
+//   a row --> head, journal --> two hours, or size limit --> file --> a day of files --> downsampled
+//                                 `-> a new head                   `-> too old or over the budget: deleted
 //
-// A crash loses the row that was just read, and a power failure those of the last five minutes. A disk that takes nothing
-// costs what is in memory when the peer ends.
+// A crash loses the row that was just scraped, and a power failure those of the last five minutes. If the disk cannot
+// be written, the samples in memory are lost when the peer stops.
 
 import { isDiskFull } from '../../../../consensus/index.ts';
 import type { Disk, DiskFile } from '../../../../consensus/index.ts';

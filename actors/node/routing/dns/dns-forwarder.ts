@@ -2,8 +2,8 @@
 //
 //   the first server --no answer for a moment--> the next one as well --> ... --> the first one again
 //
-// The first answer with records counts at once. That there is nothing only counts once nobody before that server is
-// waited for: others may not know the names of this network.
+// The first answer with records is used at once. A negative answer is used only when no earlier server is still being
+// waited for, since later servers may not know the names of this network.
 
 import type { Clock, Random } from '../../../../runtime/index.ts';
 import { hasAnswers, isReplyTo, RCODE, rcodeOf } from './dns-message.ts';

@@ -4,8 +4,8 @@
 //   pod -> 10.96.0.10:53 --a socket is there--> this peer
 //                        '--none-------------> the tunnel address of another machine, whose peer answers there too
 //
-// The kernel looks for the socket with each new question, so nobody has to notice that a peer ends or is back. Programs in
-// the machine's own network have to wait for their peer: what they send belongs to a socket already.
+// The kernel looks up the socket for each new query, so nothing has to detect that a peer has stopped or is back.
+// Host network processes have to wait for their peer, because their packets already belong to a socket.
 
 import type { Family, PacketChange, PacketPart } from '../nftables/ruleset.ts';
 

@@ -1,7 +1,7 @@
 // Shares a fixed number of slots fairly among clients, so that no client can take them all. Pure.
 //
-// A client may have as many places as are free: one alone gets half of them, two get a third each. So there is always
-// room for the next one.
+// A client may hold as many slots as are free: one alone gets half of them, two get a third each. So there is always
+// a slot for the next client.
 
 export interface FairPlaces {
   /** Returns a function that releases the slot; undefined if this client may not have another slot now. */

@@ -1,8 +1,8 @@
 // iptables commands that allow pod and Service traffic where the host firewall denies by default, by chain policy or a
 // final rule. Pure.
 //
-// An `accept` in a table of our own does not help against a refusal in another. So these rules are in the chains of the
-// firewall, at their end but before a last rule that refuses everything: what people refuse there by rules of their own stays refused.
+// An `accept` in Skein's own table does not override a drop in another table. So these rules go into the firewall's
+// chains, at the end but before a final deny-all rule. Whatever administrators deny with their own rules stays denied.
 
 import type { ZoneNetwork } from '../../../objects/routing/zone-network.ts';
 import { portsOf } from '../pod-network/overlay-links.ts';

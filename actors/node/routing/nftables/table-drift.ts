@@ -1,6 +1,6 @@
 // Finds drift in an nftables table: rules and elements that another program has removed, added or replaced. Pure.
 //
-// nft prints rules in other words than it was given, so the listing is not compared with the text. Instead, the sizes of
+// nft does not print rules as they were written, so the listing is not compared with the text. Instead, the sizes of
 // chains and sets are compared with what was written, and a checksum with that of the previous listing.
 
 /** The number of lines of each chain and of elements of each set, by `chain NAME` and `set NAME`. */

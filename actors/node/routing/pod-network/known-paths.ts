@@ -1,8 +1,8 @@
 // Tracks the path by which each machine is reached, and when to search for a better one. Pure.
 //
-//   over the mesh --search: a full packet came back--> direct --test: none came back--> over the mesh
+//   mesh --search: an MTU-sized probe came back--> direct --test: no probe came back--> mesh
 //
-// The mesh works while the peers at both ends do, so a search disturbs nobody.
+// The mesh path works as long as the peers at both ends do, so a search does not interrupt traffic.
 
 import type { PeerId } from '../../../../mesh/index.ts';
 import { POD_MTU } from './overlay-links.ts';

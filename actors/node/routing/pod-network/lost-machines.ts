@@ -1,7 +1,7 @@
 // Decides which machines are down together with their pods, so that connections to them can be reset. Pure.
 //
-// A peer that is dead does not mean that its machine is. Where packets reach the machine without its peer, its kernel
-// is asked, which refuses a connection at once as long as it lives.
+// A dead peer does not imply a dead machine. If there is a direct path to the machine, its kernel is probed with a
+// TCP connection, which a live kernel refuses at once.
 
 import type { PeerId } from '../../../../mesh/index.ts';
 import type { KnownMachine } from './remote-machines.ts';

@@ -1,8 +1,8 @@
 // The WireGuard and VXLAN overlay links to the pods of other machines, with their ports and addresses. Pure.
 //
 //   podPort, UDP  WireGuard
-//   podPort + 1   VXLAN in the clear, where the zone trusts its LAN
-//   podPort + 2   packets that find out what passes, in the network of pods
+//   podPort + 1   unencrypted VXLAN, if the zone trusts its LAN
+//   podPort + 2   path probes, inside the pod network
 
 import type { LinkEntries, LinkEntry } from './network-links.ts';
 import { CARRIER_ADDRESS, linkAddress, ROUTE_PROTOCOL, tunnelAddress } from './route-plan.ts';

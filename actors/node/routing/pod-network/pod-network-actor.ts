@@ -1,9 +1,9 @@
 // The actor that runs the pod network overlay, which connects this machine's pods to those of other machines.
 //
-//   Node gets its range --> links of this machine --> engine is told --> pods may start
-//   machine comes, goes, moves, dies --> its routes, and what the rules know of it
-//   kernel differs from what was written --> these entries again
-//   better way found, or lost --> one route
+//   Node gets its pod range --> this machine's links --> CNI configuration for the engine --> pods may start
+//   a machine joins, leaves, moves or dies --> its routes and nftables elements
+//   the kernel differs from what was written --> those entries are rewritten
+//   a better path is found, or lost --> one route
 
 import type { Actor, Result } from '../../../../runtime/index.ts';
 import type { KubernetesObject, Stored } from '../../../kinds/kinds.ts';

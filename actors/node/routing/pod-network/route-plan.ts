@@ -4,7 +4,7 @@
 //
 //   plain       the LAN itself, where the zone trusts it
 //   skein-wire  WireGuard of the kernel
-//   skein-lan   VXLAN in the clear, where the zone trusts its LAN
+//   skein-lan   unencrypted VXLAN, where the zone trusts its LAN
 //   skein-mesh  VXLAN whose frames this peer carries over the mesh
 
 import { firstAddress, formatAddress, parseCidr } from '../../../values/cidr.ts';

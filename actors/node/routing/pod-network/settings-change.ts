@@ -1,10 +1,10 @@
 // Decides how this machine switches to new pod network settings without interrupting pod traffic. Pure.
 //
-//   its own ranges are others    everything anew: its pods get other addresses
-//   another port, other trust    all over the mesh, until every machine has heard of it; then other links
-//   one more range of the zone   at once
+//   its own ranges change       everything is recreated, and its pods get new addresses
+//   port or LAN trust changes   all traffic uses the mesh until every machine has the settings; then new links
+//   the zone gets another range applied at once
 //
-// While a peer is down, its machine has the old links, and nobody else carries packets there: so all wait for it.
+// While a peer is down, its machine keeps the old links and has no mesh path, so all machines wait for that peer.
 
 import type { ZoneNetwork } from '../../../objects/routing/zone-network.ts';
 

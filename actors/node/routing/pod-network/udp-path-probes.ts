@@ -1,6 +1,6 @@
 // Adapter for path probes: sends UDP packets of a given size, and echoes those of other machines.
 //
-//   question (1) or answer (2) | number (4) | zeros
+//   request (1) or reply (2) | number (4) | zeros
 
 import { createSocket } from 'node:dgram';
 import { connect, isIPv6 } from 'node:net';

@@ -1,11 +1,11 @@
 // Session affinity in nftables: the kernel remembers each client's endpoint for a time, even when endpoints are added.
 // Pure.
 //
-//   stay-…   a client in the set clients-A -> at-A, one in clients-B -> at-B, a new one by a hash of its address, or by
-//            chance where clients shall be spread anew after a shorter time than usual
-//   at-A     puts the client into clients-A, and leads it to POD . PORT
+//   stay-…   a client in the set clients-A -> at-A, one in clients-B -> at-B. A new client goes by a hash of its
+//            address, or at random if the affinity timeout is shorter than the default
+//   at-A     adds the client to clients-A, and DNATs it to POD . PORT
 //
-// All peers hash alike, so a new client comes to the same endpoint by whatever machine.
+// All peers use the same hash, so a new client reaches the same endpoint through any machine.
 
 import { createHash } from 'node:crypto';
 import { hash32 } from '../../../kinds/values/stable-hash.ts';

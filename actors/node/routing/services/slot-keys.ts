@@ -1,7 +1,7 @@
 // The map keys by which nftables picks one of several endpoints: each slot of the map holds an endpoint. Pure.
 //
-//   numbers   a number by chance
-//   clients   bits of the client's port, for an nft that knows no numbers in keys (before 1.0.3)
+//   numbers   a random number
+//   clients   bits of the client's port, for an nft that does not support numbers in keys (before 1.0.3)
 
 import type { Choosing } from '../nftables/ruleset.ts';
 

@@ -1,7 +1,7 @@
 // Finds stale conntrack entries: flows that still go to a removed endpoint, or that began when there was no endpoint.
 // Pure.
 //
-//   flow: udp 10.96.0.9 80 -> 10.244.1.2 8080          the place that was asked, and who answers
+//   flow: udp 10.96.0.9 80 -> 10.244.1.2 8080          the frontend, and its DNAT target
 
 import type { Family } from '../nftables/ruleset.ts';
 

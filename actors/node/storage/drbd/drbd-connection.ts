@@ -1,8 +1,8 @@
 // Builds the netlink message that connects a DRBD replica to the other one. It contains the shared secret, which
 // command-line arguments would expose to every user of the machine. Pure.
 //
-// DRBD is configured by netlink messages, and its own program takes the secret only as a word. So this one is made here,
-// and a few lines of Perl pass it on.
+// DRBD is configured by netlink messages, and drbdsetup takes the secret only as an argument. So the message is built
+// here, and a few lines of Perl send it.
 
 import { parseAddress } from '../../../values/cidr.ts';
 import type { CopyPlace } from './replica-devices.ts';

@@ -2,7 +2,7 @@
 //
 //   file <- loop device <- /dev/drbdN <- ext4 <- pods
 //
-// All that is about DRBD is in this file and in drbd-commands.ts and drbd-connection.ts, because version 9 differs.
+// All DRBD specifics are in this file, drbd-commands.ts and drbd-connection.ts, because version 9 differs.
 
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';

@@ -1,10 +1,10 @@
 // The DRBD state machine: decides the next step for this machine's replica of a volume. Pure; replicas-actor.ts
 // executes the step and reconciles again.
 //
-//   file made -> device set up -> connected                                  on both machines
-//   a pod comes: log says "writer" -> Primary -> mounted ... unmounted -> Secondary -> log says "none"
-//   the other copy is lost: writes stop -> log says "alone" -> they go on
-//   another machine took over: cut off, so that nothing more reaches the disk -> set up anew, behind
+//   file created -> device set up -> connected                               on both machines
+//   a pod starts: Raft log says "writer" -> Primary -> mounted ... unmounted -> Secondary -> log says "none"
+//   the other replica is lost: writes are suspended -> log says "alone" -> writes resume
+//   another machine took over: fenced, so that nothing more reaches the disk -> set up again and resynced
 
 import type { Decision } from '../../../objects/storage/replica-decisions.ts';
 import type { VolumeCopies } from '../../../objects/storage/volume-replicas.ts';

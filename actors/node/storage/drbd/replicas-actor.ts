@@ -1,8 +1,8 @@
 // The actor that reconciles this machine's DRBD volume replicas: reads the devices and the store, executes each
 // volume's next step, and repeats.
 //
-//   look --> one step for each volume, all at once --> look
-//     ^ a second has passed, the log has changed, a pod comes or goes
+//   observe --> one step for each volume, concurrently --> observe
+//     ^ a second has passed, the store has changed, or a pod starts or ends
 
 import type { Store } from '../../../../consensus/index.ts';
 import { prefixEnd } from '../../../../consensus/index.ts';

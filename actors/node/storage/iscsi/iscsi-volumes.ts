@@ -1,7 +1,7 @@
 // Attaches and mounts iSCSI volumes. A writable disk is on only one machine at a time.
 //
-//   first pod: the zone knows who has it --> logged in --> formatted, if it is empty --> mounted
-//   last pod:  unmounted --> logged out --> the zone knows that it is free
+//   first pod: this node is recorded as the holder --> logged in --> formatted, if empty --> mounted
+//   last pod:  unmounted --> logged out --> recorded as free
 
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';

@@ -1,6 +1,6 @@
 // Adapter: attaches iSCSI disks with the kernel and open-iscsi. Each disk has its own sessions, one per portal.
 //
-// Whatever talks to a target or touches a device is a program with a time limit, so a dead target holds up nobody here.
+// Every access to a target or a device runs in a child process with a timeout, so a dead target cannot block the peer.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.ts';

@@ -1,7 +1,7 @@
 // Runs file operations in volumes without blocking on a hung disk or server.
 //
-// Such a call never ends, and takes one of the few threads with which this process reads files. So whatever lies on a
-// file system of its own is left to another process, which is given up when it says nothing for too long.
+// Such a call never returns, and occupies one of Node's few file system threads. So paths on a separate file system
+// are handled by a helper process, which is abandoned if it reports no progress for too long.
 
 import { join } from 'node:path';
 import { packageProgram, SkeinError } from '../../../../../runtime/index.ts';

@@ -1,6 +1,6 @@
 // Runs a program with a timeout, which is either fixed or restarted whenever the program prints something.
 //
-// One that waits for a server or a disk cannot always be killed. It is left alone then, and holds up nobody here.
+// A process that is blocked on a server or a disk cannot always be killed. It is then abandoned, and blocks nothing.
 
 import { spawn } from 'node:child_process';
 import { failed, ok, SkeinError } from '../../../../../runtime/index.ts';

@@ -23,8 +23,8 @@ let nextRead: Promise<readonly MountPoint[]> | undefined;
 /**
  * All mounts that this process sees, in the order in which they were mounted. Empty on systems other than Linux.
  *
- * The kernel lets nobody read while anybody mounts, which takes seconds where many containers start on a busy machine.
- * So one thread waits for it, and all who ask meanwhile share the next read.
+ * Reading blocks while any mount is in progress, which takes seconds when many containers start on a busy machine.
+ * So only one thread waits, and all callers that arrive meanwhile share the next read.
  */
 export function readMounts(): Promise<readonly MountPoint[]> {
   nextRead ??= lastRead.then(() => {

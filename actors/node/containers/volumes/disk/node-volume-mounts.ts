@@ -1,6 +1,6 @@
 // Adapter: mounts file systems for volumes with mount(8), each in its own directory.
 //
-// The peer itself never looks into these directories, because a server that does not answer holds up whoever does.
+// The peer itself never accesses these directories, because an unresponsive server would block it.
 
 import { rmdir } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -1,7 +1,7 @@
 // Adapter: stores replicas of other peers' pod logs. Each peer has a directory laid out like this machine's own
 // archive.
 //
-//   new bytes --> growing --complete, or long enough--> inbox --> packed with all that waits
+//   new bytes --> growing --complete, or long enough--> inbox --> compressed with the rest of the inbox
 
 import { statSync } from 'node:fs';
 import { mkdir, readdir, rename, writeFile } from 'node:fs/promises';

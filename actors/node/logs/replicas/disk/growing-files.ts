@@ -1,7 +1,7 @@
 // Replicas of log files that another peer is still writing. Long files are moved to the archive in segments.
 //
 //   LOG.NUMBER.BEGIN.AFTER      BEGIN: where its bytes begin in the file of the other peer
-//                               AFTER: when the piece before it ended, since no two may have the same name in the archive
+//                               AFTER: when the previous segment ended, so that names in the archive are unique
 
 import { appendFile, readdir, rename, stat, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
