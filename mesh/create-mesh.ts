@@ -39,15 +39,18 @@ export interface MeshOptions {
   readonly addressBook: AddressBook;
   /** Peers to dial first besides those in the address book, from the grant of a join. */
   readonly peers?: JoinGrant['peers'];
-  /** Where a person said that a member is: asked while this peer has a link to nobody. */
+  /** Finds a member at an address that a user gave. Used while this peer has no links. */
   readonly findMember?: FindMember | undefined;
-  /** Told where else this peer is said to be by its own word: an earlier life, or another process with its key. */
+  /**
+   * Called with other addresses at which this peer's identity has announced itself: a previous run, or another process
+   * with its key.
+   */
   readonly selfElsewhere?: ((addresses: readonly string[]) => void) | undefined;
   /** The facts that this peer publishes from the start. */
   readonly facts?: NodeFacts;
-  /** Whether the log has ended this peer's membership. Default: never. */
+  /** Whether the Raft log has revoked this peer's membership. Default: never. */
   readonly isRevoked?: (peer: PeerId) => boolean;
-  /** Reports each membership that the log ends, once that is applied here. Returns a function that stops it. */
+  /** Reports each membership that the Raft log revokes, once that is applied here. Returns a function that stops it. */
   readonly onRevoked?: (revoked: (peer: PeerId) => void) => () => void;
   /** The actor protocols that use another lane than `control`. Default: none. */
   readonly protocols?: readonly Carried[];

@@ -1,4 +1,4 @@
-// How far this peer is behind with its work, by how late its timers fire. Pure.
+// Estimates how overloaded this peer is, from how late its timers fire. Pure.
 //
 // On a machine that is short of processor time, gossip at full pace and short timeouts make more work: late answers
 // become suspicions, and each suspicion is news for all. So a peer that lags talks less and waits longer.

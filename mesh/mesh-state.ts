@@ -42,9 +42,9 @@ export interface MeshArgs {
   readonly isRevoked: (peer: PeerId) => boolean;
   readonly counters: MeshCounters;
   readonly hints: HintBudget;
-  /** Where a person said that a member is. */
+  /** Finds a member at an address that a user gave. */
   readonly findMember?: FindMember | undefined;
-  /** Told where a claim that this peer signed and did not make in this life says it is. */
+  /** Called with the addresses in a claim that has this peer's signature but was not made by this run. */
   readonly selfElsewhere?: ((addresses: readonly string[]) => void) | undefined;
 }
 
@@ -81,7 +81,7 @@ export type MeshMessage =
     }
   /** The peer sent a malformed frame: its link is closed and opened again. */
   | { readonly type: 'cut'; readonly peer: PeerId }
-  /** The log has ended the membership of this peer. */
+  /** The Raft log has revoked the membership of this peer. */
   | { readonly type: 'revoked'; readonly peer: PeerId }
   | { readonly type: 'set-facts'; readonly facts: NodeFacts }
   | { readonly type: 'leave'; readonly left: () => void }
@@ -133,13 +133,13 @@ export interface MeshState extends MeshArgs {
   readonly addresses: Map<PeerId, AddressBookEntry>;
   isNewsTimed: boolean;
   isLinksTimed: boolean;
-  /** Since when it has a link to nobody, though there should be others ... */
+  /** Since when this peer has had no links, although there should be other members. */
   aloneSinceMs: number | undefined;
-  /** ... and whether that is so long that all of them may have moved. */
+  /** Whether that has lasted so long that all of them may have moved. */
   isLost: boolean;
-  /** A member is being looked for where a person said that one is ... */
+  /** Whether a member is being looked for at the address that a user gave. */
   isAsking: boolean;
-  /** ... and why none was found the last time. */
+  /** Why no member was found there the last time. */
   whyNotFound: string | undefined;
   /** When the timer for suspicions fires. */
   suspicionsDueMs: number | undefined;

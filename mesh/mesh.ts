@@ -40,30 +40,32 @@ export interface NodeFacts {
   /** The price of an hour of this machine, as its operator set it. */
   readonly price?: string | undefined;
   readonly version?: string;
-  /** Tells the highest level of a zone that its program speaks, see actors/peer/upgrade/supported-level.ts. */
+  /** The highest format level that its program supports, see actors/peer/upgrade/supported-level.ts. */
   readonly protocol?: number;
   /** The address of its API, `https://host:port`. */
   readonly api?: string;
   /** The address of its Services and NodePorts. */
   readonly nodeAddress?: string;
-  /** Said by a peer whose pods are in the zone's network of pods. */
+  /** Published by a peer whose pods are in the zone's pod network. */
   readonly podNetwork?: {
     /** Its public key for WireGuard, in base64; absent when its machine has none. */
     readonly key?: string | undefined;
   };
-  /** It answers questions about its series. */
+  /** It answers metrics queries. */
   readonly keepsSeries?: boolean;
-  /** It votes and keeps the log of its zone, but runs no pods. */
+  /** It votes and stores its zone's Raft log, but runs no pods. */
   readonly isWitness?: boolean;
-  /** Said by a peer that stops: it will be back within so many milliseconds. Gone with its next life. */
+  /**
+   * Published by a peer that is stopping: it will be back within this many milliseconds. Its next run removes the fact.
+   */
   readonly returnsWithinMs?: number;
-  /** Said by a peer that does not know yet which of its pods run. Nobody leads connections to them meanwhile. */
+  /** Published by a peer that does not know yet which of its pods run. No connections are routed to them meanwhile. */
   readonly isStarting?: boolean | undefined;
-  /** The other zones that it hears. */
+  /** The other zones that it can reach. */
   readonly ties?: Readonly<Record<string, ToldTie>> | undefined;
   /** The uids of its pods that are not ready, although the log may still say so. It can only remove endpoints. */
   readonly unready?: readonly string[] | undefined;
-  /** Said by a peer that keeps copies of others' logs: the names of their nodes, by peer. */
+  /** Published by a peer that holds replicas of other peers' pod logs: the names of their nodes, by peer. */
   readonly logCopies?: Readonly<Record<string, string>> | undefined;
   readonly [key: string]: unknown;
 }
@@ -84,12 +86,12 @@ export type MemberEvent =
   | { readonly type: 'status'; readonly member: Member; readonly was: MemberStatus | undefined }
   | { readonly type: 'facts'; readonly member: Member; readonly keys: readonly string[] };
 
-/** Whether the network looks whole or broken to this peer, judged by how many members fell silent at once. */
+/** Whether the network looks whole or partitioned to this peer, from how many members became unreachable at once. */
 export interface Outlook {
   readonly state: 'whole' | 'partitioned';
   /** Members that are alive and not suspected, with this peer. */
   readonly alive: number;
-  /** Members that fell silent recently and are not back. */
+  /** Members that became unreachable recently and are not back. */
   readonly silent: number;
   /** Since when, on the local monotonic clock. */
   readonly sinceMs: number;
@@ -103,13 +105,16 @@ export interface Mesh {
   readonly memberNamed: (name: string) => Member | undefined;
   /** Returns a function that stops it. */
   readonly onMember: (changed: (event: MemberEvent) => void) => () => void;
-  /** While it is `partitioned`, silent members are given longer, and nothing should be decided in haste about them. */
+  /** While it is `partitioned`, unreachable members get more time, and decisions about them should wait. */
   readonly outlook: () => Outlook;
   /** Called on each change of the outlook's state. Returns a function that stops it. */
   readonly onOutlook: (changed: (outlook: Outlook) => void) => () => void;
   /** Replaces these keys in this peer's own facts; undefined removes one. */
   readonly setFacts: (facts: NodeFacts) => void;
-  /** The same for a peer that is about to stop: told to all it is linked to; resolves when that had time to go out. */
+  /**
+   * The same for a peer that is about to stop: pushes the facts to all linked peers, and resolves when they have had
+   * time to go out.
+   */
   readonly setLastFacts: (facts: NodeFacts) => Promise<void>;
   /** Delivers actor messages to other peers; `ActorSystem.connect` takes it. */
   readonly resolver: RemoteResolver;
@@ -121,7 +126,7 @@ export interface Mesh {
   ) => () => void;
   /** How this peer reaches each other peer that it knows, sorted by peer id. */
   readonly links: () => readonly LinkReport[];
-  /** Tells all peers that this one leaves for good. */
+  /** Tells all peers that this one is leaving permanently. */
   readonly leave: () => Promise<void>;
   readonly stop: () => Promise<void>;
 }

@@ -44,9 +44,9 @@ export interface MeshTiming {
   readonly knockHurryMs: number;
   /** A new member without a link is not probed until it is older than this, since it is still being dialled. */
   readonly linkGraceMs: number;
-  /** Many members that fall silent within this time look like a partition. */
+  /** Many members that become unreachable within this time look like a partition. */
   readonly partitionWindowMs: number;
-  /** A partition is assumed until they are back, or have been silent for this long. */
+  /** A partition is assumed until they are back, or have been unreachable for this long. */
   readonly partitionMemoryMs: number;
   /** How long the facts of a peer are kept after it died or left. */
   readonly deadFactsMs: number;

@@ -1,4 +1,5 @@
-// Whether datagrams pass both ways on a link, known only from what passed. Pure: time comes in, probes go out as data.
+// Tracks whether datagrams get through in both directions on a link, based only on confirmed delivery. Pure: time comes
+// in, probes go out as data.
 //
 //              the other side saw one of ours
 //   closed --------------------------------------> open

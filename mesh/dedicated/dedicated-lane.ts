@@ -1,26 +1,26 @@
-// A lane with two ways: the stream that every link has, and, while there is one, a connection of its own. Pure.
+// A lane that switches between the link's multiplexed stream and a dedicated connection, while there is one. Pure.
 //
-//   stream --a connection opens--> express --it ends, or stands still--> halted --the other side has told--> stream
+//   stream --a connection opens--> express --it ends or stalls--> halted --the other side reports its count--> stream
 //
-// The first word over a connection says how many frames went over the stream before it, and the receiver hears those
-// first. When the connection is over, each side tells how many frames it has heard over it. The others are sent again,
-// over the stream. So no frame is lost or doubled, and none overtakes another.
+// The first message on a connection says how many frames went over the stream before it, and the receiver delivers
+// those first. When the connection ends, each side reports how many frames it received over it. The rest are resent
+// over the stream. So no frame is lost, duplicated or reordered.
 
 import { SkeinError } from '../../runtime/index.ts';
 import { decodeLinkWord, encodeLinkWord, isLinkWord } from '../libp2p/control-messages.ts';
 import { createKeptFrames } from './unacknowledged-frames.ts';
 
-/** A side tells what it has heard after so many frames or bytes, so that the other need not keep them. */
+/** A side acknowledges after this many frames or bytes, so that the other can drop them from its buffer. */
 const TELL_FRAMES = 64;
 const TELL_BYTES = 256 * 1024;
 
-/** A connection is over when nothing has come of what was sent for so many rounds of `care`. */
+/** A connection counts as dead when nothing sent has been acknowledged for this many rounds of `care`. */
 const STILL_ROUNDS_LIMIT = 6;
 
-/** A lane that has carried less needs no connection of its own. */
+/** A lane that has carried fewer frames needs no dedicated connection. */
 const BUSY_FRAMES = 32;
 
-/** A connection of its own, as the lane uses it. */
+/** A dedicated connection, as the lane uses it. */
 export interface ExpressWire {
   /** Sends a frame behind all earlier ones. Those of one turn leave together. */
   readonly send: (frame: Uint8Array) => void;
@@ -36,7 +36,7 @@ export interface WireEvents {
   readonly ended: () => void;
 }
 
-/** Puts the lane on an open connection. Undefined when it no longer wants it; the caller then closes it. */
+/** Moves the lane to an open connection. Undefined if the lane no longer wants it; the caller then closes it. */
 export type Ticket = (wire: ExpressWire) => WireEvents | undefined;
 
 /** The lane over the stream. */
@@ -49,10 +49,10 @@ export interface StreamLane {
 
 export interface ExpressLaneOptions {
   readonly stream: StreamLane;
-  /** The most bytes that may wait until the other side has heard them; `send` refuses more. */
+  /** The most unacknowledged bytes; `send` refuses more. */
   readonly limitBytes: number;
   readonly received: (frame: Uint8Array) => void;
-  /** Tells the other side, over another lane, how many frames were heard over the connection that is over. */
+  /** Tells the other side, over another lane, how many frames were received over the connection that has ended. */
   readonly tellOver: (heard: number) => void;
   /** Ends the link, because frames would be lost. */
   readonly broken: (error: SkeinError) => void;
@@ -61,11 +61,14 @@ export interface ExpressLaneOptions {
 export interface ExpressLane extends StreamLane {
   /** Call this for each frame that came over the stream. */
   readonly fromStream: (frame: Uint8Array) => void;
-  /** Whether it carries enough for a connection of its own, and has none. */
+  /** Whether the lane is busy enough for a dedicated connection, and has none. */
   readonly wantsWire: () => boolean;
-  /** For a connection that is opened now. It is void once the other side has told that one is over. */
+  /**
+   * A ticket for a connection that is being opened now. It is void once the other side reports that a connection has
+   * ended.
+   */
   readonly ticket: () => Ticket;
-  /** Call this when the other side tells that the connection is over, and how many frames it has heard over it. */
+  /** Call this when the other side reports that the connection has ended, and how many frames it received over it. */
   readonly over: (heard: number) => void;
   /** Call this once a second. */
   readonly care: () => void;
@@ -80,19 +83,19 @@ export function createExpressLane(options: ExpressLaneOptions): ExpressLane {
   /** The frames over the stream in each direction since the link began. */
   let streamSent = 0;
   let streamHeard = 0;
-  /** After how many frames over the stream the connection's are heard; undefined until the other side has said it. */
+  /** How many stream frames precede the connection's frames; undefined until the other side has sent that number. */
   let startsAfter: number | undefined;
   /** Frames of the connection that have overtaken the stream's. The connection pauses meanwhile. */
   let early: Uint8Array[] = [];
-  /** What was heard over the connection: all, and what the other side has not been told of. */
+  /** Frames received over the connection: in total, and not yet acknowledged. */
   let heard = 0;
   let untoldFrames = 0;
   let untoldBytes = 0;
-  /** What was heard is told with the next frame, or in the next round. */
+  /** An acknowledgement is sent with the next frame, or in the next round. */
   let isTellingDue = false;
   /** Rounds without a sign that anything sent arrives. */
   let stillRounds = 0;
-  /** Grows when the other side tells that a connection is over. */
+  /** Incremented when the other side reports that a connection has ended. */
   let tickets = 0;
 
   const tellHeard = (): void => {
@@ -125,7 +128,7 @@ export function createExpressLane(options: ExpressLaneOptions): ExpressLane {
     opened.send(encodeLinkWord({ type: 'after', value: streamSent >>> 0 }));
   };
 
-  /** Hears nothing more from the connection, so that the number that is told stays true. */
+  /** Stops receiving from the connection, so that the reported count stays correct. */
   const halt = (): void => {
     if (way !== 'express') return;
     way = 'halted';
@@ -205,7 +208,7 @@ export function createExpressLane(options: ExpressLaneOptions): ExpressLane {
     over: (count) => {
       if (way === 'closed') return;
       tickets += 1;
-      // This side never used that connection, so it has heard nothing over it.
+      // This side never used that connection, so it received nothing over it.
       if (way === 'stream') return options.tellOver(0);
       halt();
       if (!kept.heard(count)) return options.broken(wrongCount(count));

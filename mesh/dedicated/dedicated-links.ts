@@ -1,4 +1,5 @@
-// Gives busy lanes a connection of their own. Who dialled the link dials it, and tries again ever more rarely. Pure.
+// Gives busy lanes a dedicated connection. The side that dialled the link dials it, and retries with exponential
+// back-off. Pure.
 
 import type { Clock, Logger } from '../../runtime/index.ts';
 import type { PeerId } from '../transport.ts';
@@ -6,10 +7,10 @@ import { expressIdText } from './dedicated-keys.ts';
 import type { ExpressKeys } from './dedicated-keys.ts';
 import type { ExpressLane, Ticket } from './dedicated-lane.ts';
 
-/** The time limit for a connection. */
+/** The timeout for opening a connection. */
 const DIAL_LIMIT_MS = 5_000;
 
-/** The pause after the first connection, doubled after each, whether it came about or not. */
+/** The pause after the first attempt, doubled after each, whether it succeeded or not. */
 const PAUSE_FIRST_MS = 5_000;
 const PAUSE_LONGEST_MS = 15 * 60_000;
 
@@ -28,13 +29,13 @@ export interface ExpressTerms {
 
 /** Opens sockets and puts lanes on them. */
 interface ExpressDialler<S> {
-  /** Rejects when there is none, or the signal aborts. */
+  /** Rejects if the connection fails, or the signal aborts. */
   readonly dial: (at: ExpressAddress, keys: ExpressKeys, signal: AbortSignal) => Promise<S>;
   readonly putOn: (socket: S, ticket: Ticket) => void;
 }
 
 export interface ExpressLinks<S> {
-  /** Looks after the log's lane of a new link, until the result's `close`. */
+  /** Manages the Raft log's lane of a new link, until the result's `close`. */
   readonly attend: (terms: ExpressTerms, lane: ExpressLane) => Attended;
   /** The link with this id, for a connection that the other side makes. */
   readonly find: (id: Uint8Array) => Expected<S> | undefined;

@@ -1,28 +1,28 @@
-// Adapter: frames over a socket of their own, written in the turn that sends them.
+// Adapter: sends a lane's frames over a dedicated socket, in the same turn of the event loop.
 
 import type { Socket } from 'node:net';
 import { FRAME_LIMIT_BYTES, createFrameReader, joinedFrames } from '../messages/framing.ts';
 import type { ExpressWire, Ticket } from './dedicated-lane.ts';
 
-/** The bytes that are encrypted and written at once; the rest waits its turn, so that other work gets one, too. */
+/** The bytes that are encrypted and written at once; the rest waits, so that other work can run in between. */
 const PIECE_BYTES = 64 * 1024;
 
 /** The most frames that are handled before other work gets its turn. */
 const FRAMES_PER_TURN = 256;
 
-/** The kernel asks a silent peer for a sign of life, which also keeps firewalls from forgetting the connection. */
+/** TCP keep-alive, which also keeps firewalls from dropping an idle connection. */
 const KEEP_ALIVE_MS = 15_000;
 
 /** Puts a lane on this socket, for which it has a ticket. The socket is closed when it is of no use, or later by the lane. */
 export function putLaneOn(socket: Socket, ticket: Ticket): boolean {
-  /** Frames that wait, and parts of those whose turn has come. */
+  /** Queued frames, and the remaining parts of those being sent. */
   let queue: Uint8Array[] = [];
   let parts: Uint8Array[] = [];
   let isWriting = false;
   let isHeld = false;
   let frames = 0;
 
-  /** Takes frames up to the size of a piece. */
+  /** Takes frames up to the size of one write. */
   const takeFrames = (): Uint8Array[] => {
     let count = 0;
     for (let bytes = 0; count < queue.length && bytes < PIECE_BYTES; count++) {
@@ -31,7 +31,7 @@ export function putLaneOn(socket: Socket, ticket: Ticket): boolean {
     return queue.splice(0, count);
   };
 
-  /** A large frame leaves in several pieces. */
+  /** A large frame is sent in several writes. */
   const nextPiece = (): Uint8Array[] => {
     if (parts.length === 0) parts = joinedFrames(takeFrames());
     const piece: Uint8Array[] = [];

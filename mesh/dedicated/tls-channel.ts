@@ -1,4 +1,4 @@
-// Adapter: the encrypted connection of a lane. TLS with a key that only the two ends of the link have.
+// Adapter: encrypts a dedicated connection with TLS-PSK, using a key that only the two ends of the link have.
 //
 //   dialler ---- first byte, id of the link ----> acceptor: knows the id, or ends it without a word
 //           <=== TLS: both prove the key =======>
@@ -15,24 +15,24 @@ import type { ExpressKeys } from './dedicated-keys.ts';
 export const EXPRESS_BYTE = 0x01;
 
 /**
- * ChaCha20-Poly1305 stays safe for more than TLS can number, so a connection needs no second key. The key exchange is
- * the link's: its secrets were sent over noise, and are forgotten with it.
+ * ChaCha20-Poly1305 stays safe for more records than TLS can number, so a connection needs no rekeying. The key
+ * exchange is the link's: its secrets were sent over Noise, and are discarded with it.
  */
 const CIPHER = 'PSK-CHACHA20-POLY1305';
 
 const VERSION = { minVersion: 'TLSv1.2', maxVersion: 'TLSv1.2' } as const;
 
-/** TLS asks for a name of the key, but the id was said before. */
+/** TLS requires a PSK identity, but the link's id has already been sent. */
 const IDENTITY = 'link';
 
 let context: SecureContext | undefined;
 
-/** One for all. No session is ever resumed: that would need no key of the present link. */
+/** Shared by all connections. Sessions are never resumed, since resumption would not prove the current link's key. */
 const secureContext = (): SecureContext =>
   (context ??= createSecureContext({
     ...VERSION,
     ciphers: CIPHER,
-    // Without this, Node reads all authorities of the world.
+    // Without this, Node loads all its root certificates.
     ca: [],
     secureOptions: constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION,
   }));
@@ -66,7 +66,7 @@ export async function dialChannel(
   }
 }
 
-/** Takes a connection that has said its id. Rejects when the other side does not have the key. */
+/** Accepts a connection that has sent its id. Rejects if the other side does not have the key. */
 export async function acceptChannel(socket: Socket, key: Uint8Array): Promise<Socket> {
   socket.setNoDelay(true);
   // Node's types know the key only where a server of its own listens.

@@ -1,17 +1,15 @@
-// The frames that were sent over a connection, kept until the other side says that it has heard them. Pure.
+// The retransmission buffer: frames sent over a dedicated connection, retained until the other side acknowledges them.
+// Pure.
 
 import { FRAME_HEADER_BYTES, FRAME_LIMIT_BYTES } from '../messages/framing.ts';
 
 export interface KeptFrames {
   /** False when the frame, or all together, would be over the limit. */
   readonly keep: (frame: Uint8Array) => boolean;
-  /**
-   * Forgets the frames that the other side has heard, which it counts from its first, below 2^32. False when there were
-   * never so many.
-   */
+  /** Drops the acknowledged frames; `count` is cumulative and below 2^32. False if that many were never sent. */
   readonly heard: (count: number) => boolean;
   readonly size: () => number;
-  /** Gives the frames that are left, in order, and keeps none. The other side counts anew. */
+  /** Returns the remaining frames in order, and empties the buffer. The other side's count restarts. */
   readonly takeAll: () => readonly Uint8Array[];
 }
 

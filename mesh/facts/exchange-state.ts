@@ -1,4 +1,4 @@
-// What exchanges of facts remember: who was asked, whose answers count, and how often to exchange. Pure.
+// The state of fact gossip: pending pulls, distrusted peers, and the pace of exchanges. Pure.
 
 import type { FactsVersion } from './signed-facts.ts';
 import { createRumors } from './rumors.ts';
@@ -57,7 +57,7 @@ export interface FactsTalk {
   readonly trusts: (peer: PeerId, nowMs: number) => boolean;
 }
 
-/** A peer that starts says many things one after the other. They go round quickly once, when it has started. */
+/** A starting peer changes many facts in succession. They are spread urgently only once, when it has started. */
 export function isUrgent(keys: readonly string[], facts: NodeFacts): boolean {
   if (facts.isStarting === true) return keys.includes('isStarting');
   return keys.some((key) => !CALM_KEYS.has(key));

@@ -15,13 +15,13 @@ const DRIVERS_LIMIT = 8;
 /** The most endpoints that one peer reports as not ready. */
 export const UNREADY_LIMIT = 64;
 
-/** The most peers of whose logs one peer has copies. */
+/** The most peers whose log replicas one peer holds. */
 const COPIED_LIMIT = 64;
 
-/** The most other zones of which one peer speaks. */
+/** The most other zones that one peer reports on. */
 const TIES_LIMIT = 64;
 
-/** Nobody is waited for longer by its own word. */
+/** The longest downtime that a peer may announce. */
 const RETURN_LIMIT_MS = 60_000;
 
 const text = z.string().max(TEXT_LIMIT);

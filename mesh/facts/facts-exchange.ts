@@ -36,8 +36,8 @@ export function exchangeFacts(state: MeshState, ctx: MeshContext): void {
 }
 
 /**
- * The peer always learns what is known of itself. It may have facts here from an earlier life, or from another process
- * with its identity, whose links can be too short for a comparison.
+ * The other peer is always told which version of its own facts is known here. They may be from its previous run, or
+ * from another process with its identity, whose links can be too short-lived for a comparison.
  */
 export function openExchange(state: MeshState, peer: PeerId): void {
   const { known, talk } = state;
@@ -181,7 +181,7 @@ export function setFacts(state: MeshState, facts: NodeFacts, ctx: MeshContext): 
   if (talk.restedMs(ctx.clock.monotonicMs()) >= state.timing.factsHotMs) exchangeFacts(state, ctx);
 }
 
-/** All that is said of this peer, sent unasked: there is no time for questions any more. */
+/** Pushes all of this peer's facts unrequested, since there is no time left for an exchange. */
 export function tellFacts(state: MeshState, to: PeerId): void {
   const nothing = { peer: state.transport.self, incarnation: 0, version: 0 };
   sendDeltas(state, to, state.known.deltaOf([nothing]), true);

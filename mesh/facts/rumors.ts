@@ -1,4 +1,4 @@
-// Peers whose facts just changed: each is named at the start of a few exchanges and then dropped. Pure.
+// Rumour mongering: peers whose facts just changed are named at the start of a few exchanges and then dropped. Pure.
 
 import type { PeerId } from '../transport.ts';
 

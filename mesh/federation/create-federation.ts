@@ -1,4 +1,5 @@
-// The ties of one peer: a voter keeps a link to each other zone, and all others reach zones through their voters.
+// Federation for one peer: a voter maintains a link to each other zone, and all other peers reach zones through their
+// voters.
 //
 //   this peer --own link--> zone
 //   this peer --mesh--> a peer of this zone with a link --> zone
@@ -43,7 +44,7 @@ export interface TiesOptions extends FederationAddressing {
   readonly others: () => readonly KnownZone[];
   /** Called when the charter or this zone's voters have changed. Returns a function that stops it. */
   readonly onOthers: (changed: () => void) => () => void;
-  /** Undefined while this zone is tied to none. */
+  /** Undefined while this zone is not federated. */
   readonly own: () => OwnState | undefined;
   readonly clock: Clock;
   readonly random: Random;
@@ -111,7 +112,7 @@ export function createTies(options: TiesOptions): Ties & { readonly stop: () => 
     },
   });
 
-  /** Living peers of this zone that say that they hear the other one, the nearest first. */
+  /** Live peers of this zone that report the other zone as reachable, nearest first. */
   const matesWith = (zone: string): readonly Member[] =>
     mesh
       .members()
@@ -136,7 +137,7 @@ export function createTies(options: TiesOptions): Ties & { readonly stop: () => 
     };
   };
 
-  /** What the other peers of this zone know through this one. */
+  /** Publishes this peer's reachability of other zones to the peers of its own zone. */
   const publish = toldTies((told) => mesh.setFacts({ ties: told }));
 
   const look = (): void => {
@@ -163,7 +164,7 @@ export function createTies(options: TiesOptions): Ties & { readonly stop: () => 
     );
     if (isChanged) for (const told of listeners) told();
     dialling.look([...others.map(({ name }) => name), ANY_ZONE]);
-    // What was heard over a tie that is gone has to age.
+    // Reachability learned over a link that is now gone still has to expire.
     const isFading = others.some(({ name }) => isHeardIn(hearing, name, nowMs));
     const isBusy = others.length > 0 && (isVoter() || ties.size > 0 || isFading);
     if (isBusy && timer === undefined) {
@@ -182,7 +183,7 @@ export function createTies(options: TiesOptions): Ties & { readonly stop: () => 
   };
 
   const take = (from: string, said: readonly ZoneNews[]): void => {
-    // A zone that this peer hears itself is believed before all others that speak of it.
+    // This peer's own link to a zone takes precedence over what other peers report about it.
     for (const one of said) {
       if (one.zone === from || tiesTo(one.zone).length === 0) news.set(one.zone, one);
     }

@@ -1,6 +1,6 @@
-// The talk over one link to another zone: both sides say each second that they are there, and what is new.
+// The heartbeat protocol of a federation link: each second, both sides send a heartbeat with any status updates.
 //
-//   word --> | <-- word      each carries the moment of the last one heard, so both know the round trip
+//   heartbeat --> | <-- heartbeat      each echoes the last timestamp received, so both sides know the round trip
 //   nothing for 6 s: the link is dead, whatever TCP believes
 
 import { z } from 'zod';
@@ -16,11 +16,11 @@ const DEAD_AFTER_MS = 6_000;
 
 interface Word {
   readonly sentMs: number;
-  /** The last moment that the other side sent, and how long that was held here. */
+  /** The last timestamp that the other side sent, and how long it was held here. */
   readonly echo?: { readonly sentMs: number; readonly heldMs: number } | undefined;
-  /** How long ago the speaker heard other zones itself. */
+  /** How long ago the sender last heard directly from each other zone. */
   readonly ages: Readonly<Record<string, number>>;
-  /** Its own news first, then those of zones that it hears; only what changed since the last word. */
+  /** The sender's own status first, then that of zones it can reach; only what changed since the last heartbeat. */
   readonly news: readonly ZoneNews[];
   /** In the first message: the address at which the sender sees the receiver. Release 0.2.0 neither sends nor reads it. */
   readonly observed?: ObservedAddress | undefined;
@@ -45,25 +45,25 @@ export interface TieOptions {
   readonly clock: Clock;
   readonly log: Logger;
   readonly ages: () => Record<string, number>;
-  /** All news that this peer may pass on, its own zone's first. */
+  /** All zone statuses that this peer may pass on, its own zone's first. */
   readonly news: () => readonly ZoneNews[];
   readonly heard: (said: Pick<Word, 'ages' | 'news'>) => void;
 }
 
 export interface Tie {
   readonly link: GuestLink;
-  /** Undefined until both sides have spoken. */
+  /** Undefined until both sides have sent a heartbeat. */
   readonly roundTripMs: () => number | undefined;
   /** This peer's address as the other side sees it, which differs from its own behind NAT. */
   readonly observed: () => ObservedAddress | undefined;
-  /** Hears the other side over a stream that it has opened. */
+  /** Receives heartbeats over a stream that the other side has opened. */
   readonly listen: (talk: Talk) => void;
   readonly stop: () => void;
 }
 
 export function createTie(options: TieOptions): Tie {
   const { link, clock, log } = options;
-  /** The news as the other side has them, as text. */
+  /** The statuses already sent to the other side, as text. */
   const told = new Map<string, string>();
   let roundTripMs: number | undefined;
   let last: { readonly sentMs: number; readonly atMs: number } | undefined;
@@ -72,7 +72,7 @@ export function createTie(options: TieOptions): Tie {
   let aliveMs = clock.monotonicMs();
   let timer: Timer | undefined;
   let isStopped = false;
-  /** The other side has not taken the last word yet; no more are piled up. */
+  /** The last heartbeat has not been accepted yet, so no more are queued. */
   let isSaying = false;
 
   const nextWord = (nowMs: number): Word => {

@@ -3,7 +3,7 @@
 import type { Duplex } from 'node:stream';
 
 export function joinStreams(one: Duplex, other: Duplex): void {
-  // Either may have ended before the other was there, and tells that no more.
+  // Either stream may already be destroyed, and will emit no further event.
   if (one.destroyed || other.destroyed) {
     one.destroy();
     other.destroy();

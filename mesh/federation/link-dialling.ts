@@ -1,4 +1,4 @@
-// Which zones a voter dials, and when again: each zone to which it has no link, at addresses in random order.
+// Dials federation links: a voter dials each zone to which it has no link, at addresses in random order, with back-off.
 
 import { shuffled } from '../../runtime/index.ts';
 import type { Clock, Random, Timer } from '../../runtime/index.ts';

@@ -1,4 +1,4 @@
-// Messages over a byte stream between zones: one after the other, no faster than the other side takes them.
+// Sequential messages with back-pressure over a byte stream between zones.
 
 import type { Duplex } from 'node:stream';
 import type { z } from 'zod';
@@ -11,19 +11,19 @@ import type { Ties, TieService } from './federation.ts';
 const TALK_LIMIT_BYTES = 4 * 1024 * 1024;
 
 export interface Talk {
-  /** Resolves when there is room for more. Rejects when the stream has ended. */
+  /** Resolves when the stream can take more. Rejects when the stream has ended. */
   readonly say: (message: unknown) => Promise<void>;
-  /** The messages of the other side, until it ends the stream. Throws `corrupt` for one that does not fit. */
+  /** The other side's messages, until it ends the stream. Throws `corrupt` for one that does not match the schema. */
   readonly hear: <T>(schema: z.ZodType<T>) => AsyncGenerator<T>;
-  /** No more is said; what was said still arrives. */
+  /** Ends the sending side; messages already sent still arrive. */
   readonly end: () => void;
 }
 
-/** Nobody else may use the stream after this. */
+/** Takes exclusive ownership of the stream. */
 export function talkOver(stream: Duplex): Talk {
-  // Whoever speaks or listens learns of an error; without either, it must not end the process.
+  // Senders and receivers get the error. If there are none, it must not crash the process.
   stream.on('error', () => undefined);
-  /** A stream that is destroyed says nothing of the message that was just on its way. */
+  /** A destroyed stream never calls back for a write that was in flight. */
   const underWay = new Set<() => void>();
   stream.once('close', () => underWay.forEach((lost) => lost()));
   return {
@@ -69,7 +69,7 @@ export function talkOver(stream: Duplex): Talk {
 const tooLarge = (bytes: number): SkeinError =>
   new SkeinError('too-large', `a message of ${bytes} bytes is over ${TALK_LIMIT_BYTES}`);
 
-/** Asks another zone one question. Errors: not-found, unavailable, timeout, corrupt. */
+/** Sends one request to another zone. Errors: not-found, unavailable, timeout, corrupt. */
 export async function askZone<T>(
   ties: Pick<Ties, 'open'>,
   clock: Clock,
@@ -77,7 +77,7 @@ export async function askZone<T>(
     readonly zone: string;
     readonly service: TieService;
     readonly ask: unknown;
-    /** More of the question, which may be as long as a message. */
+    /** The body of the request, which may be as long as a message. */
     readonly message?: unknown;
     readonly answer: z.ZodType<T>;
     readonly withinMs: number;
@@ -110,7 +110,7 @@ export async function askZone<T>(
   }
 }
 
-/** Answers the one question of a stream. */
+/** Sends the response to a stream's single request. */
 export function answerZone(stream: Duplex, answer: unknown): void {
   const talk = talkOver(stream);
   stream.resume();

@@ -1,9 +1,9 @@
-// What this zone tells the others of itself, from what its mesh knows. Pure.
+// Builds the status that this zone publishes to other zones, from what its mesh knows. Pure.
 
 import type { Member } from '../mesh.ts';
 import type { ZoneNews } from './federation.ts';
 
-/** Numbers are told with so many digits, so that an idle zone has no news. */
+/** Numbers are rounded to this many digits, so that an idle zone sends no updates. */
 const DIGITS = 2;
 
 export interface OwnState {

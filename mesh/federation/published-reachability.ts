@@ -1,4 +1,4 @@
-// What a peer tells the others of its own zone about other zones, as one of its facts: only when it matters.
+// Publishes a peer's reachability of other zones as one of its facts, but only on significant changes.
 
 import type { ToldTie, ZoneNews } from './federation.ts';
 
@@ -9,10 +9,10 @@ interface Heard {
   readonly observedAddress?: string | undefined;
 }
 
-/** A round trip is told again when it has become so many times longer or shorter. */
+/** A round trip is published again when it has changed by this factor. */
 const NOTABLE = 2;
 
-/** Returns a function that takes what is heard now, and calls `tell` with the fact when that has changed. */
+/** Returns a function that takes the current reachability, and calls `tell` with the fact when that has changed. */
 export function toldTies(
   tell: (told: Readonly<Record<string, ToldTie>> | undefined) => void,
 ): (heard: readonly Heard[]) => void {

@@ -1,25 +1,25 @@
-// Which other zones are heard, from all that this peer has been told. Pure.
+// Decides which other zones are reachable, from the heartbeats and reports that this peer has received. Pure.
 //
-//   over a tie     "I am here", each second                           heard at that moment
-//   over a tie     "I heard aws directly, 300 ms ago"                 heard at that moment less 300 ms
-//   in the mesh    a voter of this zone: "office is heard"            heard while it says so and lives
+//   federation link   a heartbeat, each second                          reachable at that moment
+//   federation link   "I heard from aws directly, 300 ms ago"           reachable 300 ms before that moment
+//   in the mesh       a voter of this zone: "office is reachable"       reachable while the voter says so and is alive
 //
-// Only what was heard directly is passed on, so that no rumour feeds itself, and ages instead of times, because no two
-// clocks agree.
+// Only direct observations are passed on, so that a rumour cannot sustain itself. They are sent as ages instead of
+// times, because no two clocks agree.
 
-/** A zone that was not heard for so long is silent: three words missed. */
+/** A zone is unreachable after this long: three missed heartbeats. */
 export const SILENT_AFTER_MS = 3_500;
 
 export interface Hearing {
-  /** When a peer of the zone spoke to this one, on the local monotonic clock. */
+  /** When this peer last received a heartbeat from each zone, on the local monotonic clock. */
   readonly directly: ReadonlyMap<string, number>;
-  /** The same as third zones have told. */
+  /** The same, as reported by third zones. */
   readonly indirectly: ReadonlyMap<string, number>;
 }
 
 export const NOTHING_HEARD: Hearing = { directly: new Map(), indirectly: new Map() };
 
-/** A word of a zone, with the ages of what it heard itself. */
+/** Records a zone's heartbeat, with the ages of the heartbeats that it received itself. */
 export function heardFrom(
   hearing: Hearing,
   zone: string,
@@ -33,7 +33,7 @@ export function heardFrom(
   return { directly: new Map(hearing.directly).set(zone, nowMs), indirectly };
 }
 
-/** What this peer tells others: for how many milliseconds each zone has been quiet here. */
+/** For this peer's heartbeats: the milliseconds since it last heard directly from each zone. */
 export function agesOf({ directly }: Hearing, nowMs: number): Record<string, number> {
   const fresh = [...directly].filter(([, atMs]) => nowMs - atMs < SILENT_AFTER_MS);
   return Object.fromEntries(fresh.map(([zone, atMs]) => [zone, Math.round(nowMs - atMs)]));

@@ -1,8 +1,8 @@
 // Links to peers of other zones, as a port: libp2p in production, a faulty one in the simulator.
 //
-// A guest shows a pass: a certificate of a day, which only holders of its zone's signing keys can make. So a machine that
-// was removed there, or never had the keys, is no guest. It gets streams of the ties' services and nothing of
-// what members have: no gossip, no actor messages, no log.
+// A remote peer shows a pass: a certificate valid for a day, which only holders of its zone's signing keys can make.
+// So a machine that was removed there, or never had the keys, is refused. A remote peer gets streams of the federation
+// services, and nothing that members get: no gossip, no actor messages, no Raft log.
 
 import type { Duplex } from 'node:stream';
 import type { Result } from '../../runtime/index.ts';
@@ -43,7 +43,7 @@ export interface GuestHandlers {
   readonly up: (link: GuestLink) => void;
   readonly down: (link: GuestLink) => void;
   readonly stream: (link: GuestLink, service: string, header: unknown, stream: Duplex) => void;
-  /** Who may come: judged anew for each link. */
+  /** The zones that may connect, read again for each link. */
   readonly zones: () => readonly KnownZone[];
 }
 

@@ -1,4 +1,4 @@
-// Decides whether a peer speaks for another zone: its certificate must be signed by the key that the charter names. Pure.
+// Authenticates a peer of another zone: its certificate must be signed by the key that the charter names. Pure.
 
 import { failed, ok, SkeinError } from '../../runtime/index.ts';
 import type { Result } from '../../runtime/index.ts';
@@ -7,7 +7,7 @@ import type { Verify } from '../identity/membership-certificate.ts';
 import type { PeerId } from '../transport.ts';
 import type { KnownZone } from './remote-transport.ts';
 
-/** How long a pass holds: clocks of two zones may differ by as much. */
+/** How long a pass is valid. The clocks of two zones may differ by as much. */
 export const PASS_LIFE_MS = 86_400_000;
 
 export interface GuestTerms {

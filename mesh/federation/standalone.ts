@@ -1,4 +1,4 @@
-// The ties of a peer that can reach no other zone.
+// The federation interface of a peer that can reach no other zone.
 
 import { failed, SkeinError } from '../../runtime/index.ts';
 import type { Ties } from './federation.ts';

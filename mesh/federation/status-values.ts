@@ -1,9 +1,9 @@
-// Checks what other zones tell, and what peers of this zone tell of them.
+// Validates the statuses of other zones, and this zone's peers' reports about them.
 
 import { z } from 'zod';
 import type { ToldTie, ZoneNews } from './federation.ts';
 
-/** The most zones of which news may come at once, and the most addresses of one. */
+/** The most zone statuses in one message, and the most addresses of one zone. */
 export const NEWS_LIMIT = 64;
 
 const text = z.string().max(512);

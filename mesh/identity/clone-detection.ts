@@ -1,4 +1,4 @@
-// Tells apart two processes with one identity, as after a machine was cloned, by what both sign of themselves.
+// Detects two processes with one identity, as after a machine was cloned, from statements that both sign.
 //
 //   one clone                   a third peer                 the other
 //       | --- began at 1 ----------> |                            |
@@ -7,8 +7,8 @@
 //       | <-- one began at 2, ------ | <---------- began at 2, -- |
 //       |     and knows of 1         |             knows of 1     |
 //
-// An earlier life of this process is heard of in the same way, but cannot know of this one. So a single word is proof,
-// and nobody without the key can make it up.
+// A previous run of this process is reported in the same way, but cannot know of this run. So a single statement is
+// proof, and it cannot be forged without the key.
 
 import { z } from 'zod';
 import type { PeerId } from '../transport.ts';
@@ -19,7 +19,7 @@ const DOMAIN = 'skein life 1';
 export const lifeWord = z.object({
   /** When the process began, with a random fraction. */
   startedMs: z.number(),
-  /** When another life with the same identity began, of which it has heard. */
+  /** The start time of another run with the same identity that this process has learned of. */
   heardMs: z.number().optional(),
   signature: z.instanceof(Uint8Array).refine(({ length }) => length === 64, '64 bytes'),
 });
@@ -27,7 +27,10 @@ export type LifeWord = z.infer<typeof lifeWord>;
 
 export interface OwnLife {
   readonly word: () => LifeWord;
-  /** Takes a word that another process may have signed with this one's key. Returns whether the own word is new now. */
+  /**
+   * Takes a statement that another process may have signed with this one's key. Returns whether this process's own
+   * statement has changed.
+   */
   readonly hear: (word: LifeWord) => boolean;
 }
 
@@ -35,7 +38,7 @@ export interface OwnLifeOptions {
   readonly self: PeerId;
   readonly signer: PeerSigner;
   readonly startedMs: number;
-  /** Told when the other process began, each time that it proves to be alive. */
+  /** Called with the other process's start time, each time that it proves to be alive. */
   readonly twin: (startedMs: number) => void;
 }
 

@@ -1,4 +1,4 @@
-// A request to tie a zone to this one, checked where it arrives and again by the peer it is forwarded to.
+// A request to federate a zone with this one, validated where it arrives and again by the peer it is forwarded to.
 
 import { z } from 'zod';
 
@@ -9,7 +9,7 @@ export interface TieRequest {
   readonly tokenId: string;
   /** A signature by the token's key, see `join-proof.ts`. */
   readonly proof: Uint8Array;
-  /** Both sides built it from their conversation. */
+  /** Both sides built it from their handshake. */
   readonly transcript: Uint8Array;
   /** The name that the zone wants to have among the others. */
   readonly name: string;
@@ -17,7 +17,7 @@ export interface TieRequest {
   readonly entry: string;
 }
 
-/** Answered to a zone that may come. */
+/** The response to a zone that is accepted. */
 export interface TieGrant {
   /** The charter that names it, as JSON. */
   readonly charter: string;

@@ -18,7 +18,7 @@ export const tokenKey = (secret: Uint8Array): SigningKey =>
 export const proveJoin = (secret: Uint8Array, transcript: Uint8Array, wish: JoinWish): Uint8Array =>
   signEd25519(tokenKey(secret).seed, joinProofBytes(transcript, wish));
 
-/** The same for a zone that wants to be tied. */
+/** The same for a zone that wants to federate. */
 export const proveTie = (secret: Uint8Array, transcript: Uint8Array, wish: TieWish): Uint8Array =>
   signEd25519(tokenKey(secret).seed, tieProofBytes(transcript, wish));
 

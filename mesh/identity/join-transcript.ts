@@ -45,6 +45,6 @@ export function joinProofBytes(transcript: Uint8Array, wish: JoinWish): Uint8Arr
 
 export type TieWish = Pick<TieRequest, 'name' | 'entry'>;
 
-/** The same for a zone. The word keeps it apart from the request of a peer. */
+/** The same for a zone. A fixed tag distinguishes it from the request of a peer. */
 export const tieProofBytes = (transcript: Uint8Array, { name, entry }: TieWish): Uint8Array =>
   lengthPrefixed([transcript, ...['tie', name, entry].map((text) => Buffer.from(text))]);

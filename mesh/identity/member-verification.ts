@@ -1,11 +1,11 @@
 // Decides whether a peer that shows a membership certificate is let in. Pure.
 //
 //   the certificate is of this cluster and this peer
-//      |-- the list says member --> let in, whatever the dates and the authority: whoever was off for long renews as
-//      |                            soon as it is in
+//      |-- the list says member --> admitted, whatever the dates and the authority: a peer that was off for long
+//      |                            renews as soon as it is in
 //      |-- the list says ended ---> forbidden
-//      |-- a list that is up to date lacks it --> unavailable: its record may be on its way, or its certificate is forged
-//      '-- no list to look at ----> let in if the certificate holds today
+//      |-- an up-to-date list lacks it --> unavailable: its record may be in flight, or its certificate is forged
+//      '-- there is no list ------> admitted if the certificate is valid today
 //
 // The connection has proved the peer's key, and the list names members by their keys, so the authority's signature
 // matters only where there is no list.

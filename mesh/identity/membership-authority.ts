@@ -24,7 +24,7 @@ export interface JoinRequest {
   readonly servingRequest: string;
   /** The X25519 public key (raw, 32 bytes) to which secrets for this peer are encrypted. */
   readonly sealingKey: Uint8Array;
-  /** The highest level of a zone that its program speaks. The first release says none. */
+  /** The highest format level that its program supports. The first release sends none. */
   readonly level?: number | undefined;
 }
 
@@ -77,8 +77,8 @@ export interface MembershipAuthority {
    */
   readonly redeem: (request: JoinRequest) => Promise<Result<JoinGrant>>;
   /**
-   * Checks the proof, counts a use of the token, and takes the zone into the charter. Errors: those of `redeem`, and
-   * unsupported in a zone that cannot be tied yet.
+   * Checks the proof, counts a use of the token, and adds the zone to the charter. Errors: those of `redeem`, and
+   * unsupported in a zone that cannot federate yet.
    */
   readonly redeemTie: (request: TieRequest) => Promise<Result<TieGrant>>;
   /** Issues new certificates for a member. Errors: forbidden once its membership has ended, unavailable. */

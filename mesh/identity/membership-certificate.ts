@@ -18,7 +18,7 @@ export interface MembershipClaims {
   readonly cluster: string;
   readonly peer: PeerId;
   readonly zone: string;
-  /** Wall clock milliseconds: when it was signed, by the clock of whoever did, and when it ends. */
+  /** Wall clock milliseconds: when it was signed, by the signer's clock, and when it expires. */
   readonly notBefore: number;
   readonly notAfter: number;
   readonly serial: string;
@@ -55,7 +55,7 @@ export function readCertificate(
 interface Shown {
   readonly body: Uint8Array;
   readonly signature: Uint8Array;
-  /** What it says, whoever has signed it. */
+  /** Its claims, without checking the signature. */
   readonly claims: MembershipClaims;
 }
 
@@ -110,8 +110,8 @@ export function checkCertificate(
 }
 
 /**
- * Errors: unauthorized when it does not hold any longer. One that begins later than now was signed by a clock that is ahead
- * of this one, and is as good.
+ * Errors: unauthorized if it has expired. One that is not valid yet was signed by a clock that is ahead of this one,
+ * and is accepted.
  */
 export function checkDates(claims: MembershipClaims, wallMs: number): Result<MembershipClaims> {
   const { peer, notBefore, notAfter } = claims;

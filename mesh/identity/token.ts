@@ -14,7 +14,7 @@ export interface Token {
   readonly secret: Uint8Array;
   /** The SHA-256 hash of the authority's public keys: 32 bytes. */
   readonly authorityHash: Uint8Array;
-  /** Its bearer founds a zone of this name, and ties it to the one that made the token. */
+  /** The token's bearer creates a zone of this name, and federates it with the zone that issued the token. */
   readonly newZone?: string;
 }
 

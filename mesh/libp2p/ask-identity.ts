@@ -1,4 +1,5 @@
-// Asks a peer at an address who it is, and makes no link: a member that moved is found where a person says it is.
+// Asks the peer at an address for its identity, without making a link. This finds a member that has moved to an address
+// that a user gave.
 
 import { randomBytes } from 'node:crypto';
 import './promise-with-resolvers.ts';
@@ -27,8 +28,8 @@ export interface WhoIsThere {
 }
 
 /**
- * The first half of a join tells it: who would let others in shows its certificate. Rejects: invalid (address),
- * unavailable (nobody there), unauthorized (of another cluster).
+ * Runs the first half of a join, in which the accepting peer shows its certificate. Rejects: invalid (address),
+ * unavailable (nothing there), unauthorized (of another cluster).
  */
 export async function askWhoIsThere(question: WhoIsThere): Promise<FoundMember> {
   const { identity, authorityKey } = question;

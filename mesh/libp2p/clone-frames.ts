@@ -1,4 +1,5 @@
-// Frames of the control lane in which a peer tells of processes with one identity; see ../identity/clone-detection.ts. Pure.
+// Control lane frames in which a peer reports processes that share one identity; see ../identity/clone-detection.ts.
+// Pure.
 
 import { z } from 'zod';
 import { pack, unpack } from '../../runtime/index.ts';
@@ -12,7 +13,7 @@ const frameContent = z.object({
 });
 export type LifeFrame = z.infer<typeof frameContent>;
 
-/** Begins like a link word, and is longer: peers of earlier versions ignore it. */
+/** Begins like a link control message, but is longer, so peers of earlier versions ignore it. */
 export const encodeLifeFrame = (frame: LifeFrame): Uint8Array =>
   Buffer.concat([Buffer.of(LINK_WORD_V1), pack(frame)]);
 

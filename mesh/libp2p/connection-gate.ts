@@ -1,4 +1,4 @@
-// Limits what a connection may cost before it is admitted, and decides who is admitted.
+// The connection gate: limits what a connection may cost before it is admitted, and decides which are admitted.
 //
 //   TCP accepted --> noise proves the id --> certificates shown, or a token redeemed
 //      |  counted, bytes and time limited until admitted          |
@@ -30,10 +30,10 @@ const ADMISSION_DEADLINE_MS = 5_000;
 /** The limit for joins, which have to wait until a majority has stored the use of the token. */
 const JOIN_DEADLINE_MS = 20_000;
 
-/** The other side must receive a refusal within this time; then its place is free again. */
+/** The other side must receive a refusal within this time; then its slot is free again. */
 const REFUSAL_DEADLINE_MS = 1_000;
 
-/** One of the places for connections that wait. */
+/** One of the slots for connections that wait for admission. */
 export interface Place {
   readonly leave: () => void;
 }
@@ -41,8 +41,8 @@ export interface Place {
 export interface AdmissionGate {
   readonly gater: ConnectionGater;
   /**
-   * Gives a place to a connection that libp2p does not know, within the same limits. Undefined when there is none.
-   * `abort` is called when it must go.
+   * Gives a slot to a connection that libp2p does not know, within the same limits. Undefined if none is free. `abort`
+   * is called when the connection must close.
    */
   readonly enter: (
     from: { readonly host: string; readonly port: number },
@@ -50,7 +50,7 @@ export interface AdmissionGate {
   ) => Place | undefined;
   /** Removes the limits from this connection. */
   readonly admit: (connection: Connection) => void;
-  /** The same for a peer of another zone, who is no member. */
+  /** The same for a peer of another zone, which is not a member. */
   readonly receive: (connection: Connection) => void;
   readonly isAdmitted: (connection: Connection) => boolean;
   /** Gives a connection that redeems a token more time. */
@@ -119,7 +119,7 @@ export function createAdmissionGate(clock: Clock): AdmissionGate {
     return false;
   };
 
-  /** Undefined when there is no place for one more. */
+  /** Undefined if there is no free slot. */
   const wait = (key: string, host: string, abort: (error: Error) => void): Waiting | undefined => {
     const byHost = grouped();
     const isFull = waiting.size >= UNADMITTED_LIMIT;

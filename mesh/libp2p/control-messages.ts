@@ -4,7 +4,7 @@
 //   may-end(ms) --> | <------ ended             both have not used it for so long: it ends in order, nobody died
 //                   | (no answer)               the other side has use for it
 //
-// And those of a lane that has a connection of its own, see ../dedicated/dedicated-lane.ts:
+// And those of a lane that has a dedicated connection, see ../dedicated/dedicated-lane.ts:
 //
 //   after(n), heard(n) over that connection; over(n) over the control lane
 

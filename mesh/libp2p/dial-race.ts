@@ -1,4 +1,5 @@
-// Tries several ways to one peer at once, each a little after the one before; the first that opens is taken. Pure.
+// Happy Eyeballs dialling: tries several addresses of one peer with staggered starts, and takes the first that opens.
+// Pure.
 
 import { asSkeinError, SkeinError } from '../../runtime/index.ts';
 import type { Clock, Timer } from '../../runtime/index.ts';

@@ -1,4 +1,4 @@
-// Ties a zone to that of another peer, with a token that was made there for a new zone.
+// Federates a zone with another peer's zone, using a token that was issued there for a new zone.
 
 import type { Result } from '../../runtime/index.ts';
 import { proveTie } from '../identity/join-proof.ts';

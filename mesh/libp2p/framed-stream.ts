@@ -18,7 +18,7 @@ export interface FramedStream {
   readonly abort: (error: Error) => void;
 }
 
-/** Nobody else may use `stream` after this. `limitBytes` is for what the other side says. */
+/** Takes exclusive ownership of `stream`. `limitBytes` limits incoming messages. */
 export function createFramedStream(
   stream: Stream,
   limitBytes = HANDSHAKE_LIMIT_BYTES,

@@ -25,7 +25,7 @@ export interface GreetedStream {
   readonly abort: (error: Error) => void;
 }
 
-/** Nobody else may use `stream` after this. `signal` limits the time for the messages, not for the bytes. */
+/** Takes exclusive ownership of `stream`. `signal` limits the time for the messages, not for the bytes. */
 export function createGreetedStream(stream: Stream, signal: AbortSignal): GreetedStream {
   const greetings: Uint8Array[] = [];
   let bytes: Iterable<never> | Bytes | undefined;

@@ -57,7 +57,7 @@ export function createJoinAcceptor(
     const began = startedMs === undefined ? {} : { startedMs };
     framed.write({ v: 1, nonce, authority, certificate, ...began });
     const said = await framed.read(z.union([tieProof, joinProof]));
-    // Checked only now, so that a client that says hello and then nothing does not take a place from others.
+    // Checked only now, so that a client that sends a hello and then nothing does not take a slot from others.
     if (underWay >= JOINS_LIMIT) {
       refuse(new SkeinError('overloaded', `${JOINS_LIMIT} peers are joining here: try again`));
       return;

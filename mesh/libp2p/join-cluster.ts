@@ -19,7 +19,7 @@ export interface JoinOptions extends Omit<MeetingOptions, 'limitBytes'> {
   /** The addresses (`host:port`) at which this peer will be reached. */
   readonly addresses: readonly string[];
   readonly servingRequest: string;
-  /** The highest level of a zone that this program speaks. */
+  /** The highest format level that this program supports. */
   readonly level: number;
   /** The cluster that it has to be, when this peer belongs to one already. */
   readonly cluster?: string;

@@ -28,7 +28,7 @@ export const joinChallenge = z.union([
     nonce,
     authority: z.object({ membershipKey: bytes(64), apiKey: bytes(2048) }),
     certificate: bytes(4096),
-    /** When this process began, told apart from any other with the same key. Absent from older peers. */
+    /** When this process began, which distinguishes it from any other with the same key. Absent from older peers. */
     startedMs: z.number().optional(),
   }),
   z.object({ refused }),
@@ -37,7 +37,7 @@ export const joinChallenge = z.union([
 /** The acceptor knows the joiner's id and the transcript itself, so they are not sent. */
 export const joinProof = joinRequest.omit({ peer: true, transcript: true });
 
-/** In place of that: a zone that wants to be tied. */
+/** Sent instead of the join proof by a zone that wants to federate. */
 export const tieProof = tieRequest
   .pick({ tokenId: true, proof: true })
   .extend({ tie: tieRequest.pick({ name: true, entry: true }) });

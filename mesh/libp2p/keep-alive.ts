@@ -81,7 +81,10 @@ export function careFor(links: readonly CaredLink[], nowMs: number): readonly Li
 
 type Silence = Pick<CaredLink, 'heardMs' | 'echoedMs'>;
 
-/** A pause of this process is no silence of the other side. What happened during it does not move into the future. */
+/**
+ * Time during which this process was paused does not count as silence of the other side. Timestamps from within the
+ * pause are not moved into the future.
+ */
 export const excused = (link: Silence, pausedMs: number, nowMs: number): Silence => ({
   heardMs: Math.min(nowMs, link.heardMs + pausedMs),
   echoedMs: Math.min(nowMs, link.echoedMs + pausedMs),

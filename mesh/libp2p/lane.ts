@@ -63,7 +63,7 @@ export function openLane(
     lost(error);
   };
 
-  /** Takes all waiting frames up to the size of a piece, so that frames sent in one turn leave in one write. */
+  /** Takes all waiting frames up to the size of one write, so that frames sent in one turn leave together. */
   const nextPiece = (): Uint8ArrayList => {
     let taken = 0;
     let bytes = 0;

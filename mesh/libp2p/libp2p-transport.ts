@@ -72,7 +72,7 @@ export interface Libp2pTransportOptions {
   readonly membership: Pick<MembershipAuthority, 'redeem' | 'redeemTie' | 'standing'>;
   /** When this process began, with a random fraction: it tells apart two with one identity. Default: now. */
   readonly startedMs?: number;
-  /** Told when another living process with this identity began. */
+  /** Called with the start time of another live process that has this identity. */
   readonly twin?: (startedMs: number) => void;
   /** Called with each handshake: what the other peer says of this one's membership. */
   readonly onVerdict?: (verdict: MemberVerdict) => void;

@@ -1,4 +1,4 @@
-// The log's lane of a link, which gets a connection of its own where both ends can make one: not over a relay.
+// Gives a link's Raft log lane a dedicated connection if both ends can make one, which excludes relayed links.
 
 import type { Socket } from 'node:net';
 import type { SkeinError } from '../../runtime/index.ts';
@@ -28,7 +28,7 @@ export function openLinkExpress(options: LinkExpressOptions): Attended | undefin
   if (!terms.hasExpress || via !== undefined) return undefined;
   const own = { peer: self, secret: terms.own.secret };
   const keys = deriveExpressKeys(own, { peer, secret: terms.other.secret });
-  // Who dialled the link knows an address that works.
+  // The side that dialled the link knows an address that works.
   const isDialler = connection.direction === 'outbound';
   const at = isDialler ? fromMultiaddr(connection.remoteAddr) : undefined;
   const lane = createExpressLane({ ...options, limitBytes: LANE_LIMIT_BYTES.log });

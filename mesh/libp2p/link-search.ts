@@ -28,7 +28,7 @@ const DIAL_DEADLINE_MS = 5_000;
 /** When no address has answered by then, relays are tried. */
 const RELAY_AFTER_MS = 1_500;
 
-/** How many relays are tried per search besides those that the peer announces; they are chosen anew each time. */
+/** How many relays are tried per search besides those that the peer announces; they are chosen again each time. */
 const RELAYS_ASKED = 4;
 
 /** After a pause of this process, the frames that arrived meanwhile are handled first. */
@@ -57,8 +57,8 @@ export interface SearchOptions {
 
 export interface Search {
   /**
-   * Resolves when there is nothing more to try now, with or without success; the wish holds the reasons. Never
-   * rejects. Calls `answered` when something responds at one of the addresses.
+   * Resolves when there is nothing more to try now, with or without success; `wish` records the reasons. Never rejects.
+   * Calls `answered` when something responds at one of the addresses.
    */
   readonly find: (peer: PeerId, wish: Wish, answered: () => void) => Promise<void>;
   readonly stop: () => void;

@@ -28,7 +28,7 @@ import type { Link, Way } from './link.ts';
 /** How long a new link waits for the last frames of the one that it replaces, which is then closed. */
 const HAND_OVER_MS = 2_000;
 
-/** Words of twins cost a signature check each, so more frequent ones are ignored. */
+/** Each report of a clone costs a signature check, so more frequent ones are ignored. */
 const TWIN_PAUSE_MS = 20;
 
 /** If the check runs this late, this process was paused, so the others' silence proves nothing. */
@@ -76,8 +76,8 @@ export interface LinkSet {
   readonly begin: (peer: PeerId, way: Way, terms: LinkTerms) => Link;
   readonly addLane: (link: Link, name: LaneName, stream: Stream) => void;
   /**
-   * What another process with this peer's identity says of itself, if there is a link to one. That one is told of this
-   * one, too.
+   * The signed statement of another process with this peer's identity, if there is a link to one. That process is told
+   * about this one too.
    */
   readonly twinOf: (peer: PeerId, life: LifeWord) => LifeWord | undefined;
   readonly drop: (link: Link, reason: Error) => void;
@@ -191,7 +191,7 @@ export function createLinkSet(options: LinkSetOptions): LinkSet {
     if (link.lanes.size === LANES.length) rise(link);
   };
 
-  /** Puts the log's lane on a connection of its own while there is one. */
+  /** Moves the Raft log's lane to a dedicated connection while there is one. */
   const withExpress = (link: Link, stream: Lane): Lane => {
     link.express = openLinkExpress({
       ...options,

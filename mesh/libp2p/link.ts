@@ -31,7 +31,7 @@ export interface Link extends Way {
   readonly lanes: Map<LaneName, Lane>;
   /** Undefined on a relayed link. */
   readonly datagrams: DatagramSession | undefined;
-  /** The log's lane, where it may have a connection of its own; undefined until it is open. */
+  /** The Raft log's lane, if it may have a dedicated connection; undefined until it is open. */
   express: Attended | undefined;
   /** Undefined until all lanes are open. */
   upSinceMs: number | undefined;
@@ -45,9 +45,9 @@ export interface Link extends Way {
   echoedMs: number;
   roundTripMs: number | undefined;
   retiredMs: number;
-  /** What the process at the other end last said of itself. */
+  /** The last signed statement of the process at the other end, for clone detection. */
   life: LifeWord | undefined;
-  /** When that end last spoke of another process with this peer's identity. */
+  /** When that end last reported another process with this peer's identity. */
   twinToldMs: number;
 }
 

@@ -1,7 +1,7 @@
 // The handshake that opens a link: both sides show their certificates and confirm before anything else is sent.
 //
 //   dialler                           acceptor
-//      | ---- certificate ------------> |  checks: member-judgement.ts
+//      | ---- certificate ------------> |  checks: member-verification.ts
 //      | <--- certificate, admitted --- |  (or a refusal, and no certificate)
 //      |  checks the same               |
 //      | ---- admitted ---------------> |
@@ -45,7 +45,7 @@ export interface HandshakeTerms {
   /** This side's offer of datagrams, for this link only. */
   readonly datagram: DatagramOffer;
   readonly life?: OwnLife;
-  /** Whether this side takes a connection of its own for the log's lane. */
+  /** Whether this side accepts a dedicated connection for the Raft log's lane. */
   readonly express?: boolean;
 }
 
@@ -61,7 +61,7 @@ export interface Greeting {
 export interface Reception {
   /** May throw to refuse a peer even if its membership is valid. */
   readonly accept: (other: Greeting) => void;
-  /** What another process with the dialler's identity says of itself, if there is a link to one. */
+  /** The signed statement of another process with the dialler's identity, if there is a link to one. */
   readonly twinOf?: (life: LifeWord) => LifeWord | undefined;
 }
 

@@ -1,7 +1,7 @@
-// Links to peers of other zones, over the same port and node as those to members.
+// Federation links to peers of other zones, over the same port and libp2p node as links to members.
 //
-//   dialler --pass--> acceptor --pass--> dialler     both judged by the keys that the charter names
-//           <==== streams of the ties' services, opened by either side ====>
+//   dialler --pass--> acceptor --pass--> dialler     both verified with the keys that the charter names
+//           <==== streams of the federation services, opened by either side ====>
 
 import './promise-with-resolvers.ts';
 import type { Connection, IncomingStreamData, Stream } from '@libp2p/interface';
@@ -52,7 +52,7 @@ export interface GuestsOptions {
 }
 
 export interface Guests extends GuestTransport {
-  /** Lets the node take guests in. Call it before the node starts. */
+  /** Lets the node accept peers of other zones. Call it before the node starts. */
   readonly attend: (node: MemberNode, gate: AdmissionGate) => Promise<void>;
 }
 

@@ -1,4 +1,4 @@
-// One port for two: connections of libp2p, and those of single lanes, which begin with another byte.
+// Shares one TCP port between libp2p connections and dedicated lane connections, which differ in their first byte.
 
 import type { Server, Socket } from 'node:net';
 import type { Transport } from '@libp2p/interface';
@@ -8,12 +8,14 @@ import { acceptChannel, EXPRESS_BYTE } from '../dedicated/tls-channel.ts';
 import type { AdmissionGate } from './connection-gate.ts';
 
 export interface SharedPort {
-  /** Makes a transport of libp2p whose listeners get only what is for them. */
+  /** Makes a libp2p transport whose listeners get only libp2p connections. */
   readonly share: <C, T extends Transport>(make: (components: C) => T) => (components: C) => T;
   readonly stop: () => void;
 }
 
-/** `find` gives the link with an id. Until a connection is told apart and admitted, it counts at the gate. */
+/**
+ * `find` returns the link with an id. Until a connection is identified and admitted, it counts at the connection gate.
+ */
 export function createSharedPort(
   gate: AdmissionGate,
   find: ExpressLinks<Socket>['find'],
@@ -64,7 +66,7 @@ export function createSharedPort(
       toLibp2p(socket);
     };
     waiting.add(socket);
-    // It closes after an error, and whoever reads it then learns of that.
+    // The socket closes after an error, which its reader then notices.
     socket.on('error', () => undefined);
     socket.once('close', leave);
     socket.on('readable', look);

@@ -1,4 +1,4 @@
-// A member that was asked for at an address, as somebody who moved does.
+// A member that was found by asking at an address, as a peer does after a move.
 
 import type { PeerId } from '../transport.ts';
 
@@ -9,5 +9,5 @@ export interface FoundMember {
   readonly startedMs?: number | undefined;
 }
 
-/** Asks there now. Rejects while nobody answers. */
+/** Asks at that address now. Rejects while nothing answers. */
 export type FindMember = () => Promise<FoundMember>;

@@ -55,8 +55,8 @@ export function waysTo({ addresses, workedMs }: AddressBookEntry): readonly stri
 }
 
 /**
- * Where it listens if it is on the machine of this peer, which moved with all that runs on it: its known ports at this
- * peer's own addresses.
+ * Guesses a peer's addresses if it runs on this peer's machine and moved with it: its known ports at this peer's own
+ * addresses.
  */
 export function waysOnMachine(
   { addresses, workedMs }: AddressBookEntry,
@@ -66,7 +66,7 @@ export function waysOnMachine(
   const known = [...new Set([...addresses, ...Object.keys(workedMs)])].filter(isDialled);
   const here = own.filter(isDialled).map(splitPort);
   const ports = new Set(known.map((address) => splitPort(address)[1]));
-  // What listens at the port of this peer is this peer.
+  // This peer's own port cannot be the other peer's.
   for (const [, port] of here) ports.delete(port);
   const ways = here.flatMap(([host]) => [...ports].map((port) => `${host}:${port}`));
   return [...new Set(ways)].filter((way) => !known.includes(way)).slice(0, KNOWN_LIMIT);
@@ -76,7 +76,7 @@ export function waysOnMachine(
 const MACHINE = /^(\d+\.\d+\.\d+)\.(\d+)$/;
 
 /**
- * Where it listens if all machines moved to the network of this peer and kept their last number, as behind a new
+ * Guesses a peer's addresses if all machines moved to this peer's network and kept their last octet, as behind a new
  * router: 10.0.5.7 for 192.168.1.7.
  */
 export function waysInNetwork(

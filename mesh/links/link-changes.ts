@@ -119,7 +119,7 @@ export function cutLink(state: MeshState, peer: PeerId, ctx: MeshContext): void 
   timeLinks(state, ctx);
 }
 
-/** Closes all links with a peer whose membership has ended in the log. */
+/** Closes all links with a peer whose membership the Raft log has revoked. */
 export function cutRevoked(state: MeshState, peer: PeerId, ctx: MeshContext): void {
   // The peer has joined again since.
   if (!state.isRevoked(peer)) return;

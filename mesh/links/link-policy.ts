@@ -43,7 +43,7 @@ function noteAddresses(state: MeshState, record: MemberRecord, ctx: MeshContext)
   state.book.changed(state.addresses);
 }
 
-/** Closes the link for good, because the peer left or was removed. */
+/** Closes the link permanently, because the peer left or was removed. */
 export function endLink(state: MeshState, peer: PeerId): void {
   state.transport.disconnect(peer);
   state.links.kept.delete(peer);
@@ -83,8 +83,8 @@ export function keepLinks(state: MeshState): void {
 }
 
 /**
- * Where to dial a peer of the address book. Whoever is missing may have moved: with this machine if it is on it, or with
- * all others if this peer has lost everybody.
+ * Where to dial a peer of the address book. A missing peer may have moved: with this machine if it runs on it, or with
+ * all others if this peer has lost every link.
  */
 export function waysOf(
   { addresses, links, transport, isLost }: MeshState,

@@ -29,7 +29,7 @@ export interface Overlay {
   readonly subjects: () => readonly PeerId[];
   /** The peers that check first when `peer` is suspected: at most RINGS, in the same order everywhere. */
   readonly observersOf: (peer: PeerId) => readonly PeerId[];
-  /** Whether `by` observes `peer` or is its neighbour, so that its word about `peer` counts. */
+  /** Whether `by` observes `peer` or is its neighbour, so that its reports about `peer` count. */
   readonly areNear: (peer: PeerId, by: PeerId) => boolean;
 }
 

@@ -1,7 +1,7 @@
-// Finds the others again after a move: by asking where a person said that one of them is, and on this machine itself.
+// Rediscovers the other peers after a move: at an address that a user gave, and on this machine itself.
 //
-// The address book has where everybody was. When all moved at once that leads nowhere, so an address that was given at the
-// start is asked, again and again while there is no link to anybody, who is there; all others are known through that one.
+// The address book has only old addresses, which are useless if all peers moved at once. So while there is no link, the
+// address given at startup is asked repeatedly for its identity. All other peers are then found through that one.
 
 import { SkeinError } from '../../runtime/index.ts';
 import type { Result } from '../../runtime/index.ts';
@@ -11,7 +11,7 @@ import { timeLinks, waysOf } from './link-policy.ts';
 import { openSync } from '../membership/member-sync.ts';
 import type { MeshContext, MeshState } from '../mesh-state.ts';
 
-/** Asks, if this peer has a link to nobody. */
+/** Asks at the given address, if this peer has no links. */
 export function lookForMember(state: MeshState, ctx: MeshContext): void {
   const { findMember, links } = state;
   if (findMember === undefined || state.isAsking || links.partners.size() > 0) return;

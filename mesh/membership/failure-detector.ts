@@ -24,8 +24,8 @@ const DOUBT_MEMORY_MS = 10_000;
 const RELAY_SHARE = 0.7;
 
 /**
- * Multiplies the time to answer for a peer that is starting. It loads its program and opens all its links at once, so
- * it stands still again and again, and each false suspicion is news for all. Its lost link counts as anybody's.
+ * Multiplies the probe timeout for a peer that is starting. It loads its program and opens all its links at once, so it
+ * stalls repeatedly, and each false suspicion is gossiped to all. A lost link to it counts as usual.
  */
 const STARTING_PATIENCE = 10;
 
@@ -105,7 +105,7 @@ interface Relay {
   readonly dueMs: number;
 }
 
-/** What the detector is told of this peer and of the others. */
+/** What the detector needs to know about this peer and the others. */
 export interface Surroundings {
   /** Linked peers other than `target` that may reach it, the most likely first. */
   readonly helpersFor: (target: PeerId) => readonly PeerId[];

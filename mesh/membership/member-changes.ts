@@ -253,7 +253,10 @@ export function memberOf(state: MeshState, peer: PeerId): Member | undefined {
   return { peer, status, incarnation, addresses, facts, factsMs };
 }
 
-/** Decides whether so many members are silent that the network may be broken; then nobody is declared dead in haste. */
+/**
+ * Decides whether so many members are unreachable that the network may be partitioned, in which case suspicions last
+ * longer.
+ */
 export function judgeOutlook(state: MeshState, ctx: MeshContext): void {
   const { membership, view } = state;
   const before = view.outlook().state;

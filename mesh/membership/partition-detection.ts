@@ -1,4 +1,5 @@
-// Tells a broken network from dead peers: many that fall silent at once look like a partition. Pure.
+// Distinguishes a network partition from dead peers: many peers that become unreachable at once suggest a partition.
+// Pure.
 //
 //             a third of the living, and at least three, silent within a short window
 //    whole ----------------------------------------------------------------------------> partitioned

@@ -33,7 +33,7 @@ export interface RemoteRouter {
   readonly resolver: RemoteResolver;
   /** Handles a frame that starts with ENVELOPE_V2. Returns an error for a malformed one. */
   readonly incoming: (from: PeerId, frame: Uint8Array) => SkeinError | undefined;
-  /** Call this when a link is lost, so that questions to that peer fail at once. */
+  /** Call this when a link is lost, so that requests to that peer fail at once. */
   readonly linkLost: (peer: PeerId) => void;
   readonly counters: RouterCounters;
 }
@@ -97,7 +97,7 @@ export function createRemoteRouter(
   };
 
   const linkLost = (peer: PeerId): void => system.linkLost(peer);
-  // A frozen peer may keep its link for long. Once it is declared dead, questions to it fail.
+  // A frozen peer may keep its link for long. Once it is declared dead, requests to it fail.
   view.onMember(({ type, member }) => {
     if (type === 'status' && isGone(member.status)) linkLost(member.peer);
   });
@@ -119,6 +119,6 @@ function routeOf(
   return { peer: to.slice(SCHEME.length, end), lane: protocols.find(isFor)?.lane ?? 'control' };
 }
 
-/** Whether the actor's name ends here: at the end, before a child's name, or before a question's id. */
+/** Whether the actor's name ends here: at the end, before a child's name, or before a request's id. */
 const endsPath = (after: string | undefined): boolean =>
   after === undefined || after === '/' || after === '#';
