@@ -1,4 +1,4 @@
-// The public interface of the zone's log for the other folders.
+// The public interface of the zone's Raft log and store for the other folders.
 
 export { crc32c } from './log/crc32c.ts';
 export { isDiskFull } from './log/disk.ts';

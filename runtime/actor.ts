@@ -63,7 +63,7 @@ export type Supervision =
       readonly backoffMs: number;
     };
 
-/** The answer type of a question: a message that carries where its answer goes. */
+/** The reply type of a request: a message that carries its reply address. */
 export type ReplyOf<Q> = Q extends { readonly replyTo: ActorRef<infer R> } ? R : never;
 
 export interface Context<M> {
@@ -89,9 +89,9 @@ export interface Context<M> {
   readonly after: (key: string, delayMs: number, message: M) => void;
   readonly cancel: (key: string) => void;
   /**
-   * Sends a question. Exactly one message arrives for it: the reply, or `timeout`, `overloaded` or `unavailable`. R is
-   * all that Q's questions may be answered with, unless `replyTo` is given a type:
-   * `ctx.ask(counter, (replyTo: ActorRef<number>) => ({ type: 'count', replyTo }), 500, counted)`.
+   * Sends a request. Exactly one message arrives for it: the reply, or `timeout`, `overloaded` or `unavailable`. R is
+   * every reply that Q's requests may get, unless `replyTo` is given a type: `ctx.ask(counter, (replyTo:
+   * ActorRef<number>) => ({ type: 'count', replyTo }), 500, counted)`.
    */
   readonly ask: <const Q, R = ReplyOf<Q>>(
     to: ActorRef<Q>,

@@ -19,7 +19,7 @@ export function formatAddress(parts: AddressParts): Address {
   return `${SCHEME}${parts.peer}/${parts.path}${suffix}` as Address;
 }
 
-/** The peer that an address leads to, without parsing the rest. */
+/** The peer in an address, without parsing the rest. */
 export function peerOf(address: Address): string {
   return address.slice(SCHEME.length, address.indexOf('/', SCHEME.length));
 }

@@ -14,7 +14,7 @@ import type { Result } from './errors.ts';
 import { randomHex } from './random.ts';
 import type { Random } from './random.ts';
 
-/** The most questions of one peer that may wait at once; one more gets `overloaded`. */
+/** The most pending requests of one peer; one more gets `overloaded`. */
 const OPEN_QUESTIONS_LIMIT = 100_000;
 
 /** The first name of every path that answers travel to; no actor may have it. */
@@ -33,19 +33,19 @@ interface OpenQuestion {
 
 export interface AskTable {
   /**
-   * Opens a question. `settle` is called once, and never before this returns. Fails with `overloaded` when too many
-   * wait.
+   * Opens a request. `settle` is called once, and never before this returns. Fails with `overloaded` when too many are
+   * pending.
    */
   readonly open: (to: Address, deadlineMs: number, settle: Settle) => Result<OpenedQuestion>;
   /** False when nobody waits for this reply, or not any more. */
   readonly answer: (id: string, reply: unknown) => boolean;
-  /** The peer that a question was sent to; undefined when nobody waits for its answer, or not any more. */
+  /** The peer that a request was sent to; undefined if the request is not pending. */
   readonly askedPeer: (id: string) => string | undefined;
-  /** Settles all questions to this peer: their answers can no longer arrive. */
+  /** Settles all requests to this peer, since their replies can no longer arrive. */
   readonly linkLost: (peer: string) => void;
-  /** Settles the question that `message` carries, if it was asked here and went to `to`. */
+  /** Settles the request that `message` carries, if it was made here and went to `to`. */
   readonly undeliverable: (to: Address, message: unknown, reason: DeadLetterReason) => void;
-  /** Forgets a question without an outcome. */
+  /** Forgets a request without an outcome. */
   readonly drop: (id: string) => void;
   readonly size: () => number;
 }
@@ -56,7 +56,7 @@ export interface OpenedQuestion {
   readonly replyTo: Address;
 }
 
-/** The question's id, when `path` leads to one. */
+/** The request's id, if `path` is a reply address. */
 export function askId(path: string): string | undefined {
   return path.startsWith(askPrefix) ? path.slice(askPrefix.length) : undefined;
 }
@@ -71,7 +71,7 @@ export interface AskTableOptions {
 export function createAskTable(options: AskTableOptions): AskTable {
   const { peer, clock, random, maxOpen = OPEN_QUESTIONS_LIMIT } = options;
   const questions = new Map<string, OpenQuestion>();
-  // An answer to a question from an earlier run of this peer must not match a question of this run.
+  // A reply to a request from an earlier run of this peer must not match a request of this run.
   const life = randomHex(random, 8);
   let lastNumber = 0;
 
@@ -105,8 +105,8 @@ export function createAskTable(options: AskTableOptions): AskTable {
     undeliverable: (to, message, reason) => {
       const id = idOfQuestion(peer, message);
       const question = id === undefined ? undefined : questions.get(id);
-      // Only a question lost on its way to the actor that was asked has failed. If that actor passed it on, it may
-      // still answer itself.
+      // A request has failed only if it was lost on its way to the actor that was asked. If that actor passed it on, it
+      // may still reply itself.
       if (id === undefined || question === undefined || !isSameActor(question.to, to)) return;
       close(id, failed(unreached(to, reason)));
     },
@@ -123,7 +123,7 @@ function idOfQuestion(peer: string, message: unknown): string | undefined {
   return parts?.peer === peer ? askId(parts.path) : undefined;
 }
 
-/** Whether both addresses name the same place, with or without an incarnation. */
+/** Whether both addresses name the same actor, with or without an incarnation. */
 function isSameActor(one: Address, other: Address): boolean {
   return one.split('#')[0] === other.split('#')[0];
 }

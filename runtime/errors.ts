@@ -1,6 +1,6 @@
 // The three kinds of errors: a refused request (Result), a failure outside the program (SkeinError), a bug (assert).
 
-/** Every code an error of Skein can carry. The CLI, the gateway and the tests switch on these. */
+/** Every code an error of Skein can carry. The CLI, the API server and the tests switch on these. */
 export type ErrorCode =
   | 'invalid' // the request is malformed: fix it and ask again
   | 'not-found'

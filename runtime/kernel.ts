@@ -52,7 +52,7 @@ export interface Cell extends Parent {
   readonly watching: Map<Address, () => void>;
   /** Running effects, aborted when the actor stops or restarts. */
   readonly effects: Set<AbortController>;
-  /** Ids of questions that wait for an answer. */
+  /** Ids of requests that wait for a reply. */
   readonly questions: Set<string>;
   readonly turn: () => void;
   ctx: Context<unknown>;
@@ -78,7 +78,7 @@ export interface Kernel extends ActorSystemOptions {
   /** All cells that have not ended, by path. */
   readonly cells: Map<string, Cell>;
   readonly asks: AskTable;
-  /** Counts and logs a dead letter, and tells the sender if it was a question. */
+  /** Counts and logs a dead letter, and tells the sender if it was a request. */
   readonly deadLetter: (to: Address, message: unknown, reason: DeadLetterReason) => void;
   // These two are functions of the kernel, and not imports, because a cell spawns cells.
   readonly spawn: (

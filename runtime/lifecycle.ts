@@ -48,7 +48,7 @@ export function fail(cell: Cell, thrown: unknown): void {
   }
 }
 
-/** Begins to end the cell for good; harmless when it is ending already. */
+/** Begins to stop the cell permanently; harmless if it is already stopping. */
 export function beginStop(cell: Cell, failure?: Error): void {
   if (isEnding(cell)) return;
   cell.status = 'stopping';
@@ -57,7 +57,7 @@ export function beginStop(cell: Cell, failure?: Error): void {
   endChildren(cell);
 }
 
-/** Cancels timers, questions and effects, so that none of them arrives after this. */
+/** Cancels timers, requests and effects, so that none of them arrives after this. */
 function silence(cell: Cell): void {
   cell.generation++;
   cell.timers.clear();

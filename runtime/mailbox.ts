@@ -35,7 +35,7 @@ export interface Mailbox {
   readonly signals: Fifo<SystemMessage>;
   /** Queues a message; false when `limit` messages wait already. */
   readonly offer: (message: unknown) => boolean;
-  /** Queues a parcel without a limit: the tables of timers, questions and effects limit their number. */
+  /** Queues a parcel without a limit: the tables of timers, requests and effects limit their number. */
   readonly deposit: (parcel: Parcel) => void;
   readonly length: () => number;
   /** The oldest message or parcel; ask `length` first. */

@@ -1,4 +1,5 @@
-// Adapter: the files of this package. They lie in a folder, or inside the program itself where that is a single executable.
+// Adapter: reads the files of this package, which are in a folder, or embedded in the program if it is a single
+// executable.
 
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

@@ -63,7 +63,7 @@ export function doorOf<M extends { readonly type: string }>(
 export const isRef = (value: unknown): boolean =>
   typeof (value as { readonly tell?: unknown } | null | undefined)?.tell === 'function';
 
-/** Checks a question: its fields by a schema, and a ref for the answer. */
+/** Checks a request: its fields by a schema, and a ref for the reply. */
 export const question =
   (fields?: z.ZodType): MessageDeclaration<never>['faultOf'] =>
   (value) => {

@@ -24,7 +24,7 @@ export interface ActorSystemOptions {
   readonly random: Random;
   readonly log: Logger;
   readonly dispatcher: Dispatcher;
-  /** Is told the path of the actor whose turn it is, and what that actor adds. Default: `untraced`. */
+  /** Called with the path of the actor whose turn it is, and with what that actor adds. Default: `untraced`. */
   readonly processing?: Processing | undefined;
   /** Called with every failure that reached the top. The peer decides what to do, usually to end the process. */
   readonly onFailure: (path: string, error: Error) => void;
@@ -41,7 +41,7 @@ export interface ActorSystem {
   /** A ref to any address, here or on another peer. */
   readonly ref: <M>(address: Address) => ActorRef<M>;
   /**
-   * Asks a question from code outside actors, such as an HTTP handler or a test. The outcomes are those of
+   * Sends a request from code outside actors, such as an HTTP handler or a test. The outcomes are those of
    * `Context.ask`; it rejects only if `question` throws.
    */
   readonly ask: <const Q, R = ReplyOf<Q>>(
@@ -59,10 +59,10 @@ export interface ActorSystem {
   /**
    * Makes a ref that came inside a message from peer `from`: through it, an actor here can be sent no more than `from`
    * itself could send. Throws `invalid` when `address` is not an address, and `forbidden` for the reply address of a
-   * third peer's question.
+   * third peer's request.
    */
   readonly refFrom: <M>(from: string, address: Address) => ActorRef<M>;
-  /** Call this when the link to a peer is lost or the peer is gone: questions to it then fail at once. */
+  /** Call this when the link to a peer is lost or the peer is gone: requests to it then fail at once. */
   readonly linkLost: (peer: string) => void;
   /** Ends all actors, children before parents, youngest first. */
   readonly stop: () => Promise<void>;

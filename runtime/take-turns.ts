@@ -1,4 +1,4 @@
-// Runs tasks of the same name one after the other, where they would otherwise conflict.
+// A keyed mutex: runs tasks of the same name one after the other, where they would otherwise conflict.
 
 /** Starts `work` after all earlier work with this name has ended. Resolves and rejects like it. */
 export type TakeTurns = <T>(name: string, work: () => Promise<T>) => Promise<T>;

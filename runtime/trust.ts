@@ -1,9 +1,9 @@
-// What a TLS client believes when it is given certificates to trust.
+// TLS trust anchors: the options that make a client trust given certificates.
 
 /**
- * The options of Node for it. Each certificate (PEM) is believed as it stands, as programs in Go do it: bundles hold
- * the server's own certificate, or an authority without its root, and OpenSSL alone would refuse both.
- * Without any, the authorities that Node knows are trusted.
+ * Node's TLS options for these certificates (PEM). Each is a trust anchor in itself, as in Go: bundles may hold the
+ * server's own certificate, or an intermediate without its root, and OpenSSL alone would refuse both. Without any,
+ * Node's default roots are trusted.
  */
 export const trusting = (certificates: string | Buffer | undefined) =>
   certificates === undefined ? {} : { ca: certificates, allowPartialTrustChain: true };

@@ -1,7 +1,7 @@
-// The number of a replica's current start, stored before it sends anything and greater with every start.
+// The incarnation number of a replica: stored before it sends anything, and greater with every start.
 //
-//   life = starts * 2^20 + chance          a copy of the directory counts on from an older number, and draws
-//                                          other chance: so its life is never the one that others remember
+//   life = starts * 2^20 + random          a copy of the directory counts on from an older number and draws another
+//                                          random part, so its number is never the one that others remember
 //
 // The number is the name of an empty file. To change it is a rename, which needs no disk space and cannot be torn.
 

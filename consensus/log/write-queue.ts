@@ -1,7 +1,7 @@
 // The write queue of the log: one write at a time, and everything queued meanwhile in the next one.
 //
-//   append -> queue -> [ write + sync ] -> resolve      failed write or sync -> stopped, for good
-//                ^____ while it runs ___|               no room              -> back to the front, stalled
+//   append -> queue -> [ write + sync ] -> resolve      failed write or sync -> stopped permanently
+//                ^____ while it runs ___|               disk full            -> back to the front, stalled
 
 import { assert, asSkeinError, SkeinError } from '../../runtime/index.ts';
 import { isDiskFull } from './disk.ts';

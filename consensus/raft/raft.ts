@@ -22,7 +22,7 @@
 //   1. Writes are carried out in order, each whole or not at all; `persisted(token)` stands for
 //      all up to token.
 //   2. A write with a snapshot: make the data durable, put it in the state machine, start the log
-//      anew; then report it.
+//      afresh; then report it.
 //   3. Committed entries are applied in order; a `config` entry is given to applyConfChange; then
 //      `applied`.
 //   4. An `install-snapshot` message means: stream the data of that snapshot (or of a newer one,
@@ -30,7 +30,7 @@
 //      reportSnapshot here exactly once.
 //   5. When a log found on disk does not continue the newest snapshot (a crash came between 2's
 //      steps), it is dropped: createRaft leaves it out, status().lastIndex is then the snapshot's,
-//      and the disk starts its log anew before the first write.
+//      and the disk restarts its log before the first write.
 //   6. Proposals and their outcomes are the shell's: an accepted proposal is committed only if the
 //      entry at firstIndex is handed out with the same term. Forwarding to the leader is the
 //      shell's too.

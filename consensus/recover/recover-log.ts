@@ -1,4 +1,4 @@
-// Recovers a zone from one replica's log when its quorum is lost for good.
+// Disaster recovery: restores a zone from one replica's Raft log when its quorum is permanently lost.
 //
 //   log of replica R: snapshot, entries  --all applied, and one entry of the recovery's own-->  snapshot of replica N
 //   voters R, S, T in epoch e                                                                   voter N in epoch e + 1

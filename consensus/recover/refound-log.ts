@@ -1,4 +1,4 @@
-// Founds a zone again from a copy of its state, on machines that never belonged to it.
+// Recreates a zone from a backup of its state, on machines that never belonged to it.
 //
 //   state of a backup --leases ended, `changes` applied, only replica N, epoch e + 1--> log of replica N
 //
@@ -30,7 +30,7 @@ export interface Refounding {
   readonly state: SnapshotChunks;
   /** The term of the zone at that time. */
   readonly term: number;
-  /** What else is different from now on, in lists that are applied one after the other. */
+  /** Further changes to make, as lists of operations that are applied in order. */
   readonly changes: (view: StoreView) => Iterable<readonly Operation[]>;
   readonly random: Random;
   readonly segmentBytes?: number | undefined;

@@ -1,4 +1,5 @@
-// Which replicas reported a full disk. They repeat it while it lasts, so silence means that they have room again.
+// Tracks which replicas have reported a full disk. They repeat the report while it lasts, so no report means that they
+// have space again.
 
 import { voteResult } from '../raft/quorum/joint.ts';
 import type { ConfState, ReplicaId } from '../raft/types.ts';

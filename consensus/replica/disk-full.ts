@@ -1,4 +1,4 @@
-// What a replica does when its disk is full: frees space, tells its leader, and leads only where nobody else can.
+// What a replica does when its disk is full: frees space, tells its leader, and leads only if no other replica can.
 
 import { SkeinError } from '../../runtime/index.ts';
 import { diskFullReason } from '../log/disk.ts';

@@ -1,6 +1,6 @@
 // The epoch of a zone: it changes only when the zone is founded or recovered.
 //
-//   epoch = recoveries * 2^32 + chance        0: a replica that holds nothing yet and takes what it is given
+//   epoch = recoveries * 2^32 + random        0: a replica that has no data yet, and adopts the epoch of others
 //
 // A recovery starts a new epoch, and replicas of older epochs are fenced. The epoch is a key in the replicated state,
 // so a replica that gets data of the new epoch knows it from the snapshot and cannot lose it. The random part separates

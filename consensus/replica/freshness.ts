@@ -1,4 +1,5 @@
-// How stale this replica's data can be at most: it had all that was committed when the last confirmed round began.
+// Bounds the staleness of this replica's data: it has everything that was committed when the last confirmed round
+// began.
 
 import type { Replica, ReplicaContext, Freshness } from './replica.ts';
 

@@ -1,6 +1,6 @@
-// How a replica leaves its zone for good: its leadership first, then its record and its seat.
+// How a replica leaves its zone permanently: it gives up its leadership first, then its record and its vote.
 //
-//   asked to leave --> hands over, asks the leader to be let go, again and again --> a leader says that it is out
+//   asked to leave --> transfers leadership, repeatedly asks the leader to remove it --> a leader confirms the removal
 //
 // Its own log is not enough to know that it was removed: the others may not know yet that the change is committed, and
 // could not elect a leader without its vote.
@@ -21,7 +21,7 @@ export function handOver(replica: Replica): void {
   if (to !== undefined) replica.raft.transferLeader(to);
 }
 
-/** Also true while it joins, as there is nobody to leave the zone to. */
+/** Also true while it joins, as there is no other replica to leave the zone to. */
 const isAlone = ({ raft, self }: Replica): boolean =>
   membersOf(raft.status().conf).every((id) => id === self.replica);
 

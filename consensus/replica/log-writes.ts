@@ -1,7 +1,7 @@
 // Passes Raft's writes to the log in order, and holds them back while a received snapshot replaces the log.
 //
-//   append ---------------------------------> log, at once          no room: the log keeps them in line
-//   install -> saved -> log anew -> swapped                         no room: tried again when some was sought
+//   append ---------------------------------> log, at once          disk full: the log queues them
+//   install -> saved -> log restarted -> swapped                    disk full: retried after each search for space
 //   append behind an install ---- waits ----> log
 
 import { isDiskFull } from '../log/disk.ts';

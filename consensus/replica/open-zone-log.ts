@@ -57,16 +57,22 @@ export interface ZoneLogOptions {
   readonly nameOf?: (peer: string) => string;
   /** This peer founds the zone as the only voter of a new log. Ignored when there is a log already. */
   readonly isFounder: boolean;
-  /** The level of a zone that is founded; default the newest. */
+  /** The format level of a new zone; default the newest. */
   readonly foundingLevel?: number;
   readonly health: PeerHealth;
   /** Whether somebody cordoned or drained this peer: then it does not lead while another can. */
   readonly isWithdrawn?: (peer: string) => boolean;
-  /** Checks at the leader which commands may become entries. Without it every member may write anything. */
+  /**
+   * The write guard: checks at the leader which commands may become entries. Without it every member may write
+   * anything.
+   */
   readonly judge?: ProposalJudge;
   /** The peers that a new replica asks to join. */
   readonly joinThrough: () => readonly string[];
-  /** Awaited before a log that seems to be an old copy is given up; rejects when its peer is to end with it as it is. */
+  /**
+   * Awaited before a log that seems to be an old copy is set aside; rejects if the peer should stop and leave the log
+   * unchanged.
+   */
   readonly beforeSetAside?: () => Promise<void>;
 }
 
@@ -74,11 +80,11 @@ export interface ZoneLog {
   readonly store: Store;
   /** Transfers leadership to another voter if this peer leads, without waiting for it. */
   readonly handLeadershipOver: () => void;
-  /** Removes this replica from the zone for good. Errors: forbidden for the last peer. */
+  /** Removes this replica from the zone permanently. Errors: forbidden for the last peer. */
   readonly leave: () => Promise<Result<void>>;
   /**
-   * The whole state at the moment of this call, for a backup. It is encoded while it is read, and the store goes on;
-   * until its end, what was changed meanwhile is kept in memory.
+   * The whole state at the moment of this call, for a backup. It is encoded lazily while the store keeps running; until
+   * the iteration ends, values that change meanwhile are retained in memory.
    */
   readonly snapshot: () => Iterable<Uint8Array>;
   /** Call this after the actor system has stopped. */
@@ -172,7 +178,7 @@ export async function openZoneLog(options: ZoneLogOptions, parts = replicaParts)
 }
 
 /**
- * Creates the first replica. Its state machine, which holds nothing but the level of the zone, is the snapshot that all
+ * Creates the first replica. Its state machine, which holds only the zone's format level, is the snapshot that all
  * later members start from.
  */
 async function found(

@@ -41,8 +41,8 @@ export interface PendingWrites<R> {
   /** The leader surely did not take these writes, so they are sent again at once. */
   readonly notTaken: (sequences: readonly number[]) => void;
   /**
-   * The leader refused these writes for good. Those that cannot have been accepted elsewhere are settled; others stay
-   * until they are applied or reach their deadline.
+   * The leader refused these writes permanently. Those that cannot have been accepted elsewhere are settled; others
+   * stay until they are applied or reach their deadline.
    */
   readonly refused: (sequences: readonly number[], error: SkeinError) => void;
   /** The leader may have changed: all writes are sent again, with the same numbers. */

@@ -1,6 +1,7 @@
-// How the leader accepts commands into the log: it must know their version, and the zone's judge must allow them.
+// How the leader accepts commands into the Raft log: it must know their version, and the zone's write guard must allow
+// them.
 //
-//   own writes, hand-overs --> has this leader applied all that was agreed by now? --> known? --> judged --> an entry
+//   own writes, hand-overs --> has this leader applied all that was agreed by now? --> known? --> guard --> an entry
 //                                 no: they wait until it has                             \          \-> refused
 //
 // Writes are checked against this replica's data, which may be old. A new leader may be behind its predecessor until it

@@ -42,7 +42,7 @@ export interface Sender {
   readonly peer: string;
   /** The zone's epoch, as far as the sender knows; see `epoch.ts`. */
   readonly epoch: number;
-  /** The replica's start number, which grows with each start; see `life-file.ts`. */
+  /** The replica's start number, which grows with each start; see `incarnation-file.ts`. */
   readonly life: number;
 }
 
@@ -90,7 +90,7 @@ export type RemoteMessage =
   | { readonly type: 'holds'; readonly from: Sender; readonly bytes: number }
   /** A new replica asks to follow; repeated until it hears from the leader. */
   | ({ readonly type: 'join'; readonly from: Sender } & ReplicaTraits)
-  /** This replica leaves for good; repeated until it is removed. */
+  /** This replica is leaving permanently; repeated until it is removed. */
   | { readonly type: 'leave'; readonly from: Sender }
   /** The leader of `term` has removed this replica, which nothing else would tell it. */
   | { readonly type: 'left'; readonly from: Sender; readonly term: number }

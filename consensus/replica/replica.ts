@@ -44,8 +44,8 @@ export interface Briefing {
 }
 
 /**
- * Returns why a proposal must not become an entry; undefined when it may. It runs in the leader's turn, so it must be
- * fast.
+ * The write guard: returns why a proposal must not become an entry; undefined when it may. It runs in the leader's
+ * turn, so it must be fast.
  */
 export type ProposalJudge = (proposal: Proposal) => SkeinError | undefined;
 
@@ -141,7 +141,9 @@ export interface ReplicaOptions {
   readonly health: PeerHealth;
   /** Whether somebody cordoned or drained this peer: then it does not lead while another can. */
   readonly isWithdrawn: (peer: string) => boolean;
-  /** Checks every command that is to become an entry. Without it every member may write anything. */
+  /**
+   * The write guard, which checks every command that is to become an entry. Without it every member may write anything.
+   */
   readonly judge: ProposalJudge | undefined;
   /** The replica actor at another peer. */
   readonly replicaAt: (peer: string) => ActorRef<RemoteMessage>;
@@ -229,7 +231,7 @@ export interface Replica extends ReplicaOptions {
   readonly endingLeases: Map<number, number>;
   /** When it last asked to join or to be removed. */
   askedAtMs: number;
-  /** Set while this replica leaves the zone for good. */
+  /** Set while this replica is leaving the zone permanently. */
   leaving: Extract<LocalRequest, { type: 'leave-zone' }>['settle'] | undefined;
   /** It was removed, so it is normal that it hears from no leader any more. */
   hasLeft: boolean;

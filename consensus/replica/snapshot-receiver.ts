@@ -9,7 +9,7 @@ import type { SnapshotMeta } from '../raft/types.ts';
 import type { Restoration } from '../store/state-machine.ts';
 import type { SnapshotChunk } from './protocol.ts';
 
-/** After this long without a chunk, the missing one is requested again. The wait then doubles, for slow lines. */
+/** After this long without a chunk, the missing one is requested again. The wait then doubles, for slow links. */
 const ASK_AGAIN_MS = 1_000;
 const ASK_AGAIN_LIMIT_MS = 8_000;
 /** A transfer without any chunk for this long was given up, or the log made it unnecessary. */

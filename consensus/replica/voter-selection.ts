@@ -162,9 +162,9 @@ function withoutLeader(
 }
 
 /**
- * The replica that should replace a lone voter while both are here. If the voter was cordoned and may be switched off
- * next, a learner that was not. If it is a witness, which is alone only after all others were lost for good, any full
- * learner.
+ * The replica that should replace a lone voter while both are present. If the voter was cordoned and may be switched
+ * off next, a learner that was not. If it is a witness, which is alone only after all others were permanently lost, any
+ * full learner.
  */
 function reliefOf({ voters }: Configuration, { leader, ready }: Pool): Candidate | undefined {
   if (voters.length > 1 || leader === undefined) return undefined;

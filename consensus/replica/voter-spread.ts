@@ -18,7 +18,7 @@ export interface Candidate {
   readonly caughtUp: boolean;
   /** How long it has been alive and caught up without a break, as far as this leader saw; 0 while it is not. */
   readonly steadyForMs: number;
-  /** Its peer returned with a newer replica id, so this one is gone for good. */
+  /** Its peer returned with a newer replica id, so this one is permanently gone. */
   readonly superseded: boolean;
 }
 

@@ -1,4 +1,4 @@
-// What a leader remembers between two checks of the voters; a new term begins anew.
+// What a leader remembers between two checks of the voters; it is reset in each new term.
 
 import type { ReplicaId } from '../raft/types.ts';
 

@@ -1,4 +1,5 @@
-// The leader's care for the voters: records who joins, removes who leaves, and asks Raft for the next change.
+// Membership management at the leader: records replicas that join, removes those that leave, and proposes the next
+// configuration change.
 
 import type { Transaction } from '../store/store.ts';
 import type { ConfStep } from '../raft/conf-change/change.ts';
@@ -46,7 +47,7 @@ export function joinAsked(
   propose(replica, recordReplica(from, traits));
 }
 
-/** A replica leaves for good. If it is the leader itself, it first transfers its leadership. */
+/** A replica is leaving permanently. If it is the leader itself, it first transfers its leadership. */
 export function leaveAsked(replica: Replica, from: Sender): void {
   const { role, term, conf } = replica.raft.status();
   if (role !== 'leader') return;

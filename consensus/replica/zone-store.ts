@@ -32,7 +32,7 @@ export interface ZoneStoreOptions {
 export function createZoneStore(options: ZoneStoreOptions): Store {
   const { replica, machine, session, status, freshness, clock, random } = options;
 
-  /** Asks the replica a question, with exactly one outcome. */
+  /** Sends a request to the replica, with exactly one outcome. */
   const asked = <T>(
     waitMs: number,
     silence: 'timeout' | 'unavailable',

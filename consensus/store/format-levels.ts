@@ -1,4 +1,4 @@
-// The levels of a zone: which formats and rules all its peers know.
+// The format levels of a zone: which formats and rules all its peers support.
 //
 //   program of a peer   speaks up to level 2          says so to the others at each start
 //   zone                level 1, a key in the log     rises to 2 with `skein upgrade finish`
@@ -12,7 +12,7 @@
 
 import type { StoreView, Transaction } from './store.ts';
 
-/** What each level brings, and the commit that wrote it first. */
+/** The features that each level introduces, and the commit that first wrote each. */
 export const LEVELS = [
   { level: 1, commit: '947c74e', brings: {} },
   {
@@ -51,12 +51,12 @@ export const LEVELS = [
 ] as const;
 
 type Brought<L> = L extends { readonly brings: infer B } ? keyof B : never;
-/** Something that only zones from some level on know. */
+/** A feature that only zones from some level on support. */
 export type Novelty = Brought<(typeof LEVELS)[number]>;
 
-/** The highest level that this program speaks. */
+/** The highest level that this program supports. */
 export const NEWEST_LEVEL: number = LEVELS.at(-1)!.level;
-/** The level of a zone whose log names none, and of a peer that says none. */
+/** The level of a zone whose log names none, and of a peer that advertises none. */
 export const FIRST_LEVEL = 1;
 
 export const levelKey = '/skein/zone/level';
@@ -73,10 +73,10 @@ const levels = new Map<string, number>(
   LEVELS.flatMap(({ level, brings }) => Object.keys(brings).map((name) => [name, level])),
 );
 
-/** The level that brings this. */
+/** The level that introduces this feature. */
 export const levelWith = (novelty: Novelty): number => levels.get(novelty)!;
 
-/** Whether every peer of the zone knows this, now and from now on. */
+/** Whether every peer of the zone supports this feature, now and from now on. */
 export const speaks = (view: Records, novelty: Novelty): boolean =>
   levelOf(view) >= levelWith(novelty);
 

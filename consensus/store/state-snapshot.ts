@@ -18,7 +18,7 @@ const blockBytes = 256 << 10;
 
 /** The whole state of a store at one moment. */
 export interface StateImage<A> {
-  /** The level of the zone. A replica refuses snapshots of a level that it does not speak. */
+  /** The format level of the zone. A replica refuses snapshots of a level that it does not support. */
   readonly level: number;
   readonly keyspace: KeyspaceImage;
   readonly leases: readonly Lease[];

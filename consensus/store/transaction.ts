@@ -99,7 +99,7 @@ function outcomeOf(keyspace: Keyspace, { compare, success, failure = [] }: Trans
   return { succeeded, operations: succeeded ? success : failure };
 }
 
-/** Why the store has no room for the writes of this transaction. Undefined if it has. */
+/** Why the store has no space for the writes of this transaction. Undefined if it has. */
 export const growthRefusal = (
   keyspace: Keyspace,
   transaction: Transaction,
@@ -136,7 +136,7 @@ export function leaseNotFound(id: number): SkeinError {
   return new SkeinError('not-found', `lease ${id} has ended or never was: grant a new one`, { id });
 }
 
-/** One for all puts, because answers are kept. */
+/** One object shared by all puts, because answers are retained. */
 const PUT_DONE: OperationResult = { type: 'put' };
 
 function perform(operation: Operation, writer: KeyspaceWriter): OperationResult {
