@@ -61,7 +61,7 @@ export function updateOf(running: LoadedSite | undefined, site: ProxySite): Prox
   for (const name of MAPS) {
     for (const one of mapCommands(name, running.maps[name], site.maps[name])) commands.push(one);
   }
-  // These servers are removed last, since paths were routed to them until now.
+  // These servers are removed only after the maps have changed, since paths were routed to them until now.
   for (const one of ends) commands.push(one);
   for (const [i, { secret, pem }] of site.certificates.entries()) {
     if (pem === running.certificates[i]!.pem) continue;

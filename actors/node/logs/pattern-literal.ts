@@ -32,7 +32,7 @@ export function literalIn(pattern: string): string {
       end();
       depth += letter === '(' ? 1 : -1;
     } else if (letter === '*' || letter === '?' || letter === '{') {
-      // The quantifier makes the previous character optional.
+      // The quantifier may make the previous character optional.
       run = run.slice(0, -1);
       end();
       if (letter === '{') at = Math.max(at, pattern.indexOf('}', at));

@@ -16,7 +16,8 @@ export interface VolumeMounts {
   /** Returns the mount point. Errors: unsupported (this peer cannot mount this type, and why), timeout, unavailable. */
   readonly mount: (mounted: MountedSource) => Promise<Result<string>>;
   /**
-   * A lazy unmount: processes with open files keep them until the server answers again, but no new access is possible.
+   * Unmounts lazily if necessary: processes with open files keep them until the server answers again, but no new
+   * access is possible.
    */
   readonly unmount: (id: string) => Promise<Result<void>>;
 }
