@@ -1,7 +1,7 @@
 // A cached table of this peer's pod sandboxes in an engine.
 //
-//   ready --ended, or no longer known to the engine: told--> lost --stopped here--> stopped
-//     `------------------ about to be stopped here: not told --^
+//   ready --ended, or no longer known to the engine: reported--> lost --stopped here--> stopped
+//     `------------------ about to be stopped here: not reported --^
 //
 // The engine reports a crashed sandbox in the same way as a removed one. So only sandboxes that this peer stopped count
 // as stopped, and are forgotten once the engine no longer lists them. All others are stopped again, which does no harm.
@@ -121,7 +121,7 @@ function heldOf(
   if (config === undefined) return undefined;
   const isReady = state === 'SANDBOX_READY';
   const given = [network?.ip ?? '', ...(network?.additionalIps ?? []).map(({ ip }) => ip)];
-  // Services only lead to IPv4, so this family comes first.
+  // Services route only to IPv4, so this family comes first.
   const [own = '', other] = [given.find(isIpv4), given.find(isIpv6)].filter(
     (ip) => ip !== undefined,
   );

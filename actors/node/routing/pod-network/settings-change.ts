@@ -1,21 +1,21 @@
-// Decides how this machine takes over new settings of the network of pods, so that pods talk all the time. Pure.
+// Decides how this machine switches to new pod network settings without interrupting pod traffic. Pure.
 //
-//   its own ranges are others    everything anew: its pods get other addresses
-//   another port, other trust    all over the mesh, until every machine has heard of it; then other links
-//   one more range of the zone   at once
+//   its own ranges change       everything is recreated, and its pods get new addresses
+//   port or LAN trust changes   all traffic uses the mesh until every machine has the settings; then new links
+//   the zone gets another range applied at once
 //
-// While a peer is down, its machine has the old links, and nobody else carries packets there: so all wait for it.
+// While a peer is down, its machine keeps the old links and has no mesh path, so all machines wait for that peer.
 
 import type { ZoneNetwork } from '../../../objects/routing/zone-network.ts';
 
-/** How long machines may take to hear of new settings. Links with different ones do not hear each other. */
+/** How long new settings may take to reach all machines. Links with different settings cannot communicate. */
 export const PARTING_MS = 5_000;
 
 export interface PresentSettings {
   readonly network: ZoneNetwork;
   /** The pod ranges of this machine. */
   readonly own: readonly string[];
-  /** When links may change; undefined while they shall not. */
+  /** When links may be changed; undefined while no change is planned. */
   readonly partsAtMs: number | undefined;
 }
 
@@ -33,7 +33,7 @@ export function nextStep(
 ): SettingsStep {
   if (own.join() !== next.own.join()) return 'anew';
   if (hasSameLinks(network, next.network)) {
-    // Somebody has changed them back.
+    // The settings have been reverted.
     const isSame = partsAtMs === undefined && network.pods.join() === next.network.pods.join();
     return isSame ? 'none' : 'adapt';
   }
